@@ -32,6 +32,9 @@ internal sealed class FollowedService : IAsyncDisposable
     private readonly Task _running;
     private ServiceView? _view;
     private ServiceView? _unsaved;
+
+    /// <summary>A saved view without a healthy instance. It serves only if no server answers.</summary>
+    private ServiceView? _lastResort;
     private RouteRulesFollower? _rules;
     private bool _isTooLarge;
 
@@ -62,8 +65,12 @@ internal sealed class FollowedService : IAsyncDisposable
             _cache = new InstanceCacheFile(cacheDirectory, service, _log, environment);
             if (_cache.TryLoad(out var known))
             {
-                _view = known;
-                ClientLog.Loaded(_log, service, _view.Instances.Count, _cache.Path);
+                // The file may be from the moment when the last instance drained. Its successors may be running.
+                var isUsable = known.Instances.Any(static one =>
+                    one is { Weight: > 0, State: InstanceState.Passing or InstanceState.Warning }
+                );
+                (_view, _lastResort) = isUsable ? (known, null) : ((ServiceView?)null, known);
+                ClientLog.Loaded(_log, service, known.Instances.Count, _cache.Path);
             }
         }
 
@@ -190,6 +197,7 @@ internal sealed class FollowedService : IAsyncDisposable
                             _service,
                             interrupted.Reason.Message
                         );
+                        TakeLastResort();
                     }
                     else if (ViewOf(news) is { } view)
                     {
@@ -216,6 +224,7 @@ internal sealed class FollowedService : IAsyncDisposable
                 ClientLog.Fault(_log, error, _service);
             }
 
+            TakeLastResort();
             var wait = Backoff.Wait(++failures, 1, _options.BackoffMin, _options.BackoffMax);
             await Task.Delay(wait, _options.TimeProvider, _stop.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -231,10 +240,18 @@ internal sealed class FollowedService : IAsyncDisposable
         ClientLog.TooLarge(_log, _isTooLarge ? LogLevel.Debug : LogLevel.Warning, _service);
         if (_view is null)
         {
-            Take(new([], [], 0));
+            Take(_lastResort ?? new([], [], 0));
         }
 
         _isTooLarge = true;
+    }
+
+    private void TakeLastResort()
+    {
+        if (_lastResort is { } saved)
+        {
+            Take(saved);
+        }
     }
 
     private void Take(ServiceView view)
@@ -242,7 +259,7 @@ internal sealed class FollowedService : IAsyncDisposable
         List<EndpointPool> pools;
         lock (_gate)
         {
-            (_view, _isTooLarge) = (view, false);
+            (_view, _lastResort, _isTooLarge) = (view, null, false);
             pools = [.. _pools.Values.Select(one => one.Pool), .. _fed];
             // A file without instances would be of no use.
             if (_cache is not null && view.Instances.Count > 0)

@@ -1,8 +1,11 @@
 using Concord.Client;
 using Concord.Client.Balancing;
+using Concord.Client.Balancing.Following;
 using Concord.Client.Connection;
+using Concord.Client.Registry;
 using Concord.Tests.Extensions.Balancing;
 using Grpc.Core;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Client.Balancing;
 
@@ -56,6 +59,49 @@ public sealed class ServiceDirectoryTests
 
         _registry.Set(Fleet.Instances(2));
         await Wait.UntilAsync(() => pool.Endpoints.Count == 2, "the shorter list is used");
+    }
+
+    [Theory]
+    [InlineData(InstanceState.Draining, true, "new")]
+    [InlineData(InstanceState.Critical, true, "new")]
+    [InlineData(InstanceState.Draining, false, "")]
+    [InlineData(InstanceState.Critical, false, "old")]
+    public async Task A_saved_list_without_a_healthy_instance_serves_only_if_no_server_answers(
+        InstanceState saved,
+        bool answers,
+        string called
+    )
+    {
+        var cache = Directory.CreateTempSubdirectory("concord-saved-");
+        try
+        {
+            new InstanceCacheFile(cache.FullName, Fleet.Service, NullLogger.Instance).Save(
+                Fleet.View(Fleet.Instance("old", state: saved))
+            );
+            _registry.IsAway = true;
+            await using var directory = _registry.Directory(
+                new() { CacheDirectory = cache.FullName, FirstAnswer = TimeSpan.FromHours(1) }
+            );
+
+            var filled = directory.GetFilledAsync(new(Fleet.Service)).AsTask();
+            await Wait.UntilAsync(() => _registry.Watches == 1, "the server is asked");
+            Assert.False(filled.IsCompleted);
+            if (answers)
+            {
+                _registry.Set(Fleet.Instance("new"));
+            }
+            else
+            {
+                _registry.Interrupt();
+            }
+
+            var pool = await filled.WaitAsync(Wait.Bound);
+            Assert.Equal(called, string.Concat(pool.Callable.Select(static one => one.Instance.Id)));
+        }
+        finally
+        {
+            cache.Delete(recursive: true);
+        }
     }
 
     [Fact]
