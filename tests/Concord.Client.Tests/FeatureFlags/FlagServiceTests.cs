@@ -173,6 +173,10 @@ public sealed class FlagServiceTests : IAsyncLifetime
         [
             ("eve", "/dark", Ann, 200, """^{"key":"dark","value":false,"reason":"STATIC","variant":"off","""),
             ("eve", "/half", Ann, 200, "SPLIT"),
+            ("eve", "/half", """{"context": {"targetingKey": 42}}""", 200, "SPLIT"),
+            ("eve", "/half", """{"context": {"targetingKey": null}}""", 400, "TARGETING_KEY_MISSING"),
+            ("eve", "/half", """{"context": {"targetingKey": [42]}}""", 400, "must be a text or a number"),
+            ("eve", "/half", """{"context": {"targetingKey": "\ud800"}}""", 400, "INVALID_CONTEXT"),
             ("eve", "/half", "{}", 400, """^{"key":"half","errorCode":"TARGETING_KEY_MISSING","""),
             ("eve", "/none", Ann, 404, """^{"key":"none","errorCode":"FLAG_NOT_FOUND","""),
             ("eve", "", "{}", 200, """^{"flags":\[{"key":"dark",.*TARGETING_KEY_MISSING"""),
@@ -189,6 +193,16 @@ public sealed class FlagServiceTests : IAsyncLifetime
             Assert.Matches(expected, answer.Body);
             Assert.Equal(status, (int)answer.Status);
         }
+
+        for (var id = 0; id < 20; id++)
+        {
+            Assert.Equal(await HalfAsync($"\"{id}\""), await HalfAsync($"{id}"));
+        }
+
+        async Task<string> HalfAsync(string key) =>
+            (
+                await _team.RestAsync("eve", "POST", $"{Ofrep}/half", $$"""{"context": {"targetingKey": {{key}} } }""")
+            ).Body;
     }
 
     [Theory]

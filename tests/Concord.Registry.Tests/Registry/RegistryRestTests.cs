@@ -67,6 +67,28 @@ public sealed class RegistryRestTests(RestServer server) : IClassFixture<RestSer
         );
     }
 
+    [Theory]
+    [InlineData("""{"zone": 5}""", "'zone' must be a text")]
+    [InlineData("""{"weight": "heavy"}""", "'weight' must be a whole number")]
+    [InlineData("""{"persistent": 1}""", "'persistent' must be true or false")]
+    [InlineData("""{"tags": "blue"}""", "'tags' must be a list")]
+    [InlineData("""{"check": []}""", "'check' must be an object")]
+    [InlineData("""{"metadata": {"a.b": 1}}""", "must be a text")]
+    [InlineData("""{"endpoints": [{"port": "80"}]}""", "'endpoints[0].port' must be a whole number")]
+    public async Task A_value_of_another_type_is_refused_with_the_type_of_its_field(string body, string reason)
+    {
+        const string Path = "/v1/services/rest-types/instances/one";
+        var problem = await server.RefusedAsync(
+            HttpStatusCode.BadRequest,
+            "invalid_request",
+            HttpMethod.Put,
+            Path,
+            body
+        );
+
+        Assert.Contains(reason, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_answer_waits_for_the_next_change()
     {

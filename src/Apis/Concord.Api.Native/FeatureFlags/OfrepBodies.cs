@@ -10,33 +10,42 @@ internal sealed record OfrepRequest(OfrepContext? Context = null);
 
 [Description("Other attributes are ignored.")]
 internal sealed record OfrepContext(
-    [property: Description("The user.")] string? TargetingKey = null,
+    [property: Description("The user: a text or a number.")] JsonElement? TargetingKey = null,
     [property: Description("A list of texts or numbers, or one of them. Other values are ignored.")]
         JsonElement? Groups = null
 )
 {
+    /// <summary>Providers in dynamically typed languages send a numeric id as a number.</summary>
+    public string User() =>
+        TargetingKey is not { ValueKind: not JsonValueKind.Null } key ? ""
+        : IsName(key) ? TextOf(key, "targetingKey")
+        : throw Invalid("targetingKey", "must be a text or a number", "Send the name or the id of the user.");
+
     /// <summary>Providers send a program's whole context, in which the attribute may have any form.</summary>
     public IReadOnlyList<string> GroupNames()
     {
         JsonElement[] items = Groups is { ValueKind: JsonValueKind.Array } list
             ? [.. list.EnumerateArray()]
             : [Groups ?? default];
+        return [.. items.Where(IsName).Select(static one => TextOf(one, "groups"))];
+    }
+
+    private static bool IsName(JsonElement value) => value.ValueKind is JsonValueKind.String or JsonValueKind.Number;
+
+    private static string TextOf(JsonElement name, string field)
+    {
         try
         {
-            return
-            [
-                .. items
-                    .Where(static one => one.ValueKind is JsonValueKind.String or JsonValueKind.Number)
-                    .Select(static one => one.ToString()),
-            ];
+            return name.ToString();
         }
         catch (InvalidOperationException)
         {
-            throw new ConfigException(
-                new(ConfigErrorCode.InvalidRequest, "A group is not valid Unicode.", "context.groups", "Send UTF-8.")
-            );
+            throw Invalid(field, "is not valid Unicode", "Send UTF-8.");
         }
     }
+
+    private static ConfigException Invalid(string field, string fault, string remedy) =>
+        new(new ConfigError(ConfigErrorCode.InvalidRequest, $"'context.{field}' {fault}.", $"context.{field}", remedy));
 }
 
 internal sealed record OfrepMetadata([property: Description("Whether the flag is on for the user.")] bool Enabled);

@@ -144,7 +144,7 @@ internal static class OfrepRest
         );
         var key = FlagSet.KeyOf(new(view.Application, view.Environment, "", view.Labels));
         var flags = await access.Reader(http).GetFlagsAsync(key, forService: true, http.RequestAborted);
-        return (flags, body.Context?.TargetingKey ?? "", body.Context?.GroupNames() ?? []);
+        return (flags, body.Context?.User() ?? "", body.Context?.GroupNames() ?? []);
     }
 
     private static IResult Answer(HttpContext http, byte[] body, int status) =>

@@ -31,7 +31,7 @@ internal static partial class JsonBody
             throw new ConfigException(
                 new ConfigError(
                     ConfigErrorCode.InvalidRequest,
-                    $"The body does not have the expected form: {Reason(e, field)}",
+                    $"The body does not have the expected form: {Reason(e, field, type)}",
                     field,
                     UnknownMember().Match(e.Message) is { Success: true } unknown
                         ? KnownMembers(type, unknown.Groups["type"].Value)
@@ -82,16 +82,16 @@ internal static partial class JsonBody
     /// <summary>
     /// The message of the deserializer in the terms of the API, without names of .NET types and without its positions.
     /// </summary>
-    private static string Reason(JsonException e, string field)
+    private static string Reason(JsonException e, string field, JsonTypeInfo body)
     {
         if (UnknownMember().Match(e.Message) is { Success: true } member)
         {
             return $"there is no member '{ConfigNames.Shorten(member.Groups["name"].Value)}'.";
         }
 
-        if (WrongKind().Match(e.Message) is { Success: true } kind)
+        if (WrongKind().IsMatch(e.Message))
         {
-            return $"'{field}' must be {KindOf(kind.Groups["type"].Value)}.";
+            return $"'{field}' must be {KindOf(TypeAt(body, e.Path ?? ""))}.";
         }
 
         var end = Position().Match(e.Message);
@@ -126,15 +126,32 @@ internal static partial class JsonBody
         return Remedy;
     }
 
-    private static string KindOf(string type) =>
-        type switch
+    /// <summary>For a parameter of a constructor, the deserializer's message names the record around it.</summary>
+    private static JsonTypeInfo TypeAt(JsonTypeInfo type, string path)
+    {
+        foreach (var name in path.Split('.', '[').Skip(1))
         {
-            _ when type.Contains("Dictionary", StringComparison.Ordinal) => "an object of texts",
-            _ when type.Contains("List", StringComparison.Ordinal) => "a list",
-            _ when type.Contains("String", StringComparison.Ordinal) => "a text",
-            _ when type.Contains("Boolean", StringComparison.Ordinal) => "true or false",
-            _ when type.Contains("Int64", StringComparison.Ordinal) => "a whole number",
-            _ => "an object",
+            if (
+                (type.ElementType ?? type.Properties.FirstOrDefault(one => one.Name == name)?.PropertyType) is { } inner
+            )
+            {
+                type = type.Options.GetTypeInfo(Nullable.GetUnderlyingType(inner) ?? inner);
+            }
+        }
+
+        return type;
+    }
+
+    private static string KindOf(JsonTypeInfo type) =>
+        (type.Kind, Type.GetTypeCode(type.Type)) switch
+        {
+            (JsonTypeInfoKind.Dictionary, _) => "an object of texts",
+            (JsonTypeInfoKind.Enumerable, _) => "a list",
+            (JsonTypeInfoKind.Object, _) => "an object",
+            (_, TypeCode.Boolean) => "true or false",
+            (_, TypeCode.Int32 or TypeCode.Int64) => "a whole number",
+            (_, TypeCode.Double) => "a number",
+            _ => "a text",
         };
 
     private static ConfigException Invalid(string message, string field, string remedy) =>
@@ -143,7 +160,7 @@ internal static partial class JsonBody
     [GeneratedRegex("^The JSON property '(?<name>.*)' could not be mapped .* '(?<type>.*)'", RegexOptions.Singleline)]
     private static partial Regex UnknownMember();
 
-    [GeneratedRegex(@"^The JSON value could not be converted to (?<type>.+?)\. Path:")]
+    [GeneratedRegex(@"^The JSON value could not be converted to ")]
     private static partial Regex WrongKind();
 
     [GeneratedRegex(@"\s(Path:|LineNumber:)")]
