@@ -31,7 +31,7 @@ internal static partial class UnixFile
         return (status is null || ChangeOwner(to, status.Value.User, Unchanged) == 0) && hasGroup;
     }
 
-    /// <summary>Gives what root has just created the user and the group of another file. Others cannot do that.</summary>
+    /// <summary>Gives a new file the user and the group of another. Only root can do that.</summary>
     public static void GiveAsRoot(string path, string ownerOf)
     {
         // A file system that refuses has no owners, or one owner for all files.

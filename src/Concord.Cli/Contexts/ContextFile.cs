@@ -152,7 +152,7 @@ internal sealed record ContextFile(int Version, IReadOnlyList<SavedContext> Cont
         }
     }
 
-    /// <summary>Tools for dotfiles make the file a link. Renaming another file to its name would replace the link.</summary>
+    /// <summary>Tools for dotfiles make the file a link, which a rename to its name would replace.</summary>
     private static string TargetOf(string path) =>
         new FileInfo(path) is { LinkTarget: not null } link
             ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName

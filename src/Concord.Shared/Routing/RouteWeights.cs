@@ -43,7 +43,7 @@ internal static class RouteWeights
         return weights;
     }
 
-    /// <summary>The healthy instances of each tier that gets calls. In panic mode, all instances as one group.</summary>
+    /// <summary>The healthy instances of each tier that gets calls. In panic mode, one group of all.</summary>
     private static List<(List<T> Instances, double Share)> Groups<T>(
         RuleSplit<T> split,
         Func<T, bool> isHealthy,

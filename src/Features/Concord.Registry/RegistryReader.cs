@@ -73,7 +73,7 @@ public sealed class RegistryReader(RegistryStore store)
 
     /// <summary>A long poll. It returns as in <see cref="InstancesSubscription.Present"/>.</summary>
     /// <param name="known">The caller's view, as for <see cref="InstancesSubscription.StartAsync"/>.</param>
-    /// <param name="derived">What the caller makes of the view. The known fingerprint is then that of the result.</param>
+    /// <param name="derived">What the caller makes of the view. The known fingerprint is that of the result.</param>
     /// <exception cref="StoreException">There is no room.</exception>
     public async Task<(ResolvedInstances View, long Revision)> PollAsync(
         RegistryHub hub,

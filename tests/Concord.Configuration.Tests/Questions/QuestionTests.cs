@@ -47,6 +47,26 @@ public sealed class QuestionTests : AskedTeam
     }
 
     [Fact]
+    public async Task Questions_and_polls_name_the_keys_that_contain_secrets()
+    {
+        const string Keys = """["Db:Password","Db:Url"]""";
+        var web = await StartAsync("orders/dev", "web");
+        Assert.Equal(["[]", "[]"], [await PolledAsync("typed"), await PolledAsync("text")]);
+
+        await Team.OkAsync("root", "config put orders/dev Db:Password=swordfish --secret");
+        await Team.OkAsync("root", "config put orders/dev Db:Url=db://app:${Db:Password}@db Db:Name=orders", Publish);
+
+        Assert.Equal(Keys, Assert.Single(web.Questions)["secrets"]!.ToJsonString());
+        Assert.Equal([Keys, Keys], [await PolledAsync("typed"), await PolledAsync("text")]);
+
+        async Task<string> PolledAsync(string values)
+        {
+            var answer = await Team.RestAsync("root", "POST", $"/v1/apps/orders/dev/effective/poll?values={values}");
+            return JsonNode.Parse(answer.Body)!["secrets"]!.ToJsonString();
+        }
+    }
+
+    [Fact]
     public async Task A_dry_run_has_the_answers_of_one_instance_of_each_version()
     {
         AskedPoller[] old = [await StartAsync("orders/dev", "old-1"), await StartAsync("orders/dev", "old-2")];

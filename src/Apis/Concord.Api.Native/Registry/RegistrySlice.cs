@@ -45,6 +45,7 @@ public static class RegistrySlice
         services.AddSingleton<RegistryAccess>();
         services.AddSingleton<RegistryHub>();
         services.AddSingleton<PublishedRouting>();
+        services.AddHostedService(static provider => provider.GetRequiredService<PublishedRouting>());
         services.AddSingleton<RegistryMetrics>();
         services.AddSingleton<RegistrySignals>();
         services.AddHostedService<RegistryFollower>();

@@ -85,6 +85,14 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
                 : Inspect(state, query);
     }
 
+    /// <summary>
+    /// The view in this member's present state, for the server's own use. Callers that miss the cache at the same time
+    /// share one resolution.
+    /// </summary>
+    /// <exception cref="ConfigException">There is no such view, or it cannot be resolved.</exception>
+    public ValueTask<ResolvedView> GetLocalAsync(ConfigQuery query, CancellationToken cancellation) =>
+        GetSharedAsync(query, ResumePoint.Nothing, static view => view.Delivered, cancellation);
+
     /// <summary>One configuration as it is written: what is published, and its draft.</summary>
     /// <param name="release">The document after this release. 0 is the newest.</param>
     public Task<StoredConfiguration> GetDocumentAsync(ConfigPath path, long release, CancellationToken cancellation) =>
@@ -330,10 +338,10 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         }
     }
 
-    private async ValueTask<ViewSubscription> GetSharedAsync(
+    private async ValueTask<T> GetSharedAsync<T>(
         ConfigQuery query,
         ResumePoint known,
-        Func<CachedView, ViewSubscription> join,
+        Func<CachedView, T> join,
         CancellationToken cancellation
     )
     {

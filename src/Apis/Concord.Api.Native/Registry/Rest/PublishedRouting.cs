@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
@@ -10,7 +11,9 @@ namespace Concord.Api.Native.Registry.Rest;
 /// Reads routing rules with the server's own rights. All callers of a service share one resolved view, and its parsed
 /// rules. Rules that cannot be used count as none, because a mistake in a rule must not stop a service.
 /// </summary>
+/// <remarks>It follows the feed. A subscription would be listed as an instance, and count in rollouts.</remarks>
 internal sealed partial class PublishedRouting(ConfigReader reader, TimeProvider time, ILogger<PublishedRouting> logger)
+    : BackgroundService
 {
     /// <summary>For callers that name no environment, as in .NET and the gateway.</summary>
     private const string DefaultEnvironment = "prod";
@@ -19,58 +22,72 @@ internal sealed partial class PublishedRouting(ConfigReader reader, TimeProvider
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private readonly ConditionalWeakTable<ResolvedView, Parsed> _parsed = [];
+
+    /// <summary>The applications that rules have come from, also by imports. Other releases wake no poll.</summary>
+    private readonly ConcurrentDictionary<string, bool> _sources = new()
+    {
+        [TrafficDocuments.RoutingApplication] = true,
+    };
+    private TaskCompletionSource _nextRelease = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _nextWarning;
 
-    public async Task<Version> ReadAsync(string service, string environment, CancellationToken cancellation)
+    /// <summary>Reads from this member's present state.</summary>
+    /// <returns>The rules, and a task that completes when they may have changed.</returns>
+    public async Task<(RouteRules Rules, Task Outdated)> ReadAsync(
+        string service,
+        string environment,
+        CancellationToken cancellation
+    )
     {
-        if (QueryOf(service, environment) is not { } query)
+        var (outdated, sources) = (Volatile.Read(ref _nextRelease).Task, _sources.Count);
+        if (KeyOf(service, environment) is not { } key)
         {
-            return new(null, "", RouteRules.None);
+            return (RouteRules.None, outdated);
         }
 
         try
         {
-            return Of(query, await reader.GetAsync(query, cancellation));
+            var view = await reader.GetLocalAsync(new(key), cancellation);
+            var (rules, fault) = _parsed.GetValue(view, Parse);
+            if (fault is not null)
+            {
+                Warn(key, fault);
+            }
+
+            // The feed may have passed over a release of a source that was not known yet.
+            return (rules, _sources.Count == sources ? outdated : Task.CompletedTask);
         }
         catch (ConfigException e)
         {
-            return Unreadable(query, e);
+            Warn(key, e.Error.Message);
+            return (RouteRules.None, outdated);
         }
     }
 
-    /// <summary>Waits for other rules. Null if the wait has ended without them, because the server stops.</summary>
-    public async Task<Version?> NextAsync(Version known, CancellationToken cancellation)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        reader.Feed.FollowAsync(Take, error => LogFollowFailed(logger, error), stoppingToken);
+
+    private Task Take(ConfigChange change)
     {
-        if (known.Query is not { } query)
+        if (change.IsReset || change.Applications.Concat(change.RolloutApplications).Any(_sources.ContainsKey))
         {
-            await Task.Delay(Timeout.Infinite, cancellation);
-            return null;
+            Interlocked.Exchange(ref _nextRelease, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         }
 
-        try
-        {
-            var next = Of(query, await reader.WaitForChangeAsync(query, new(0, known.Hash), cancellation));
-            return next.Hash == known.Hash ? null : next;
-        }
-        catch (ConfigException e)
-        {
-            return Unreadable(query, e);
-        }
+        return Task.CompletedTask;
     }
 
     /// <summary>Null if no configuration can have these names.</summary>
-    private static ConfigQuery? QueryOf(string service, string environment)
+    private static ViewKey? KeyOf(string service, string environment)
     {
         try
         {
-            return new(
-                ViewKey.From(
-                    TrafficDocuments.RoutingApplication,
-                    environment.Length > 0 ? environment : DefaultEnvironment,
-                    TrafficDocuments.NamesFor(service),
-                    [],
-                    "service"
-                )
+            return ViewKey.From(
+                TrafficDocuments.RoutingApplication,
+                environment.Length > 0 ? environment : DefaultEnvironment,
+                TrafficDocuments.NamesFor(service),
+                [],
+                "service"
             );
         }
         catch (ConfigException)
@@ -79,19 +96,13 @@ internal sealed partial class PublishedRouting(ConfigReader reader, TimeProvider
         }
     }
 
-    private Version Of(ConfigQuery query, ResolvedView view)
+    private Parsed Parse(ResolvedView view)
     {
-        var (rules, fault) = _parsed.GetValue(view, Parse);
-        if (fault is not null)
+        foreach (var scope in view.Layers.Scopes)
         {
-            Warn(query, fault);
+            _sources.TryAdd(scope.Application, true);
         }
 
-        return new(query, view.Version, rules);
-    }
-
-    private static Parsed Parse(ResolvedView view)
-    {
         var settings = view.Settings.Select(static one => KeyValuePair.Create(one.Key, one.Value));
         var (rules, faults) = TrafficDocuments.ReadRules(DocumentNode.FromSettings(settings));
 
@@ -101,32 +112,25 @@ internal sealed partial class PublishedRouting(ConfigReader reader, TimeProvider
             : new(RouteRules.None, view.Secrets.Count == 0 ? faults[0].Message : "They are invalid.");
     }
 
-    private Version Unreadable(ConfigQuery query, ConfigException error)
-    {
-        Warn(query, error.Error.Message);
-        return new(null, "", RouteRules.None);
-    }
-
-    private void Warn(ConfigQuery query, string reason)
+    private void Warn(ViewKey key, string reason)
     {
         var now = time.GetUtcNow().UtcTicks;
         if (now >= Volatile.Read(ref _nextWarning))
         {
             Volatile.Write(ref _nextWarning, now + WarningInterval.Ticks);
-            LogUnusable(logger, query.Key.Environment, query.Key.Names[^1], reason);
+            LogUnusable(logger, key.Environment, key.Names[^1], reason);
         }
     }
 
     [LoggerMessage(
-        1306,
+        1920,
         LogLevel.Warning,
         "The rules routing/{Environment}/{Service} cannot be used, so routed lists ignore them. {Reason}"
     )]
     private static partial void LogUnusable(ILogger logger, string environment, string service, string reason);
 
-    /// <summary>The rules of one service at one time.</summary>
-    /// <param name="Query">Null if they cannot be followed.</param>
-    internal sealed record Version(ConfigQuery? Query, string Hash, RouteRules Rules);
+    [LoggerMessage(1921, LogLevel.Error, "Following the releases of routing rules failed")]
+    private static partial void LogFollowFailed(ILogger logger, Exception error);
 
     private sealed record Parsed(RouteRules Rules, string? Fault);
 }

@@ -5,7 +5,6 @@ using Concord.Registry;
 using Concord.Registry.Model;
 using Concord.Registry.Push;
 using Concord.Registry.Views;
-using Concord.Shared.Routing;
 using Concord.Shared.Text;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
@@ -182,11 +181,11 @@ internal static class RegistryRest
             );
         }
 
-        var list = routed == true ? await RoutedAsync() : null;
+        var list = routed == true ? new RoutedList(routing, query, new(callerZone ?? "", callerRegion ?? "")) : null;
         if (timeLimit == TimeSpan.Zero || since is null or 0)
         {
             var (found, next) = await access.Reader(http).InstancesAsync(query, page, http.RequestAborted);
-            return Answer(http, found, found.Revision, list, next);
+            return await AnswerAsync(http, found, found.Revision, list, next);
         }
 
         if (page != Page.All)
@@ -200,21 +199,19 @@ internal static class RegistryRest
         }
 
         var (reader, fingerprint) = (access.Reader(http), View(view));
+        if (list is not null)
+        {
+            await list.ReadRulesAsync(http.RequestAborted);
+        }
+
         var (present, revision) = await leader.PollAsync(
             end => reader.PollAsync(hub, query, (since.Value, fingerprint), timeLimit, end, list),
             http.RequestAborted
         );
-        return Answer(http, present, revision, list);
-
-        async Task<RoutedList> RoutedAsync()
-        {
-            // A place that no instance can have matches none. That is no reason to refuse a caller its instances.
-            var place = new CallerPlace(callerZone ?? "", callerRegion ?? "");
-            return new(routing, await routing.ReadAsync(query.Service, query.Environment, http.RequestAborted), place);
-        }
+        return await AnswerAsync(http, present, revision, list);
     }
 
-    private static Ok<ServiceInstancesBody> Answer(
+    private static async Task<Ok<ServiceInstancesBody>> AnswerAsync(
         HttpContext http,
         ResolvedInstances found,
         long revision,
@@ -225,7 +222,7 @@ internal static class RegistryRest
         http.Response.Headers["Concord-Revision"] = revision.ToString(CultureInfo.InvariantCulture);
         http.Response.Headers.CacheControl = "no-store";
         var body = ServiceInstancesBody.Of(found, revision, next);
-        return TypedResults.Ok(routed?.Apply(body, found) ?? body);
+        return TypedResults.Ok(routed is null ? body : await routed.ApplyAsync(body, found, http.RequestAborted));
     }
 
     private static async Task<Ok<ServiceInstanceBody>> InstanceAsync(

@@ -9,30 +9,37 @@ namespace Concord.Api.Native.Registry.Rest;
 /// One request for the instances that get a caller's calls, with their shares as weights. The caller may have no right
 /// to read the rules, so the answer and its time depend only on the weights.
 /// </summary>
-internal sealed class RoutedList(PublishedRouting routing, PublishedRouting.Version rules, CallerPlace place)
-    : IDerivedView
+internal sealed class RoutedList(PublishedRouting routing, InstanceQuery query, CallerPlace place) : IDerivedView
 {
-    private PublishedRouting.Version _rules = rules;
+    private RouteRules _rules = RouteRules.None;
+    private Task _outdated = Task.CompletedTask;
+
+    public async Task ReadRulesAsync(CancellationToken cancellation) =>
+        (_rules, _outdated) = await routing.ReadAsync(query.Service, query.Environment, cancellation);
 
     public ulong FingerprintOf(ResolvedInstances view) => Print(view, Weights(view));
 
     public async Task WaitForChangeAsync(ResolvedInstances view, CancellationToken cancellation)
     {
-        while (await routing.NextAsync(_rules, cancellation) is { } next)
+        var (rules, known) = (_rules, FingerprintOf(view));
+        while (ReferenceEquals(rules, _rules) || FingerprintOf(view) == known)
         {
-            var before = FingerprintOf(view);
-            _rules = next;
-            if (FingerprintOf(view) != before)
-            {
-                return;
-            }
+            rules = _rules;
+            await _outdated.WaitAsync(cancellation);
+            await ReadRulesAsync(cancellation);
         }
     }
 
+    /// <summary>The instances were read after catching up with the leader, so the rules are as new as they.</summary>
     /// <param name="body">The answer without rules.</param>
     /// <param name="found">In all states: the share of a tier depends on its critical instances too.</param>
-    public ServiceInstancesBody Apply(ServiceInstancesBody body, ResolvedInstances found)
+    public async Task<ServiceInstancesBody> ApplyAsync(
+        ServiceInstancesBody body,
+        ResolvedInstances found,
+        CancellationToken cancellation
+    )
     {
+        await ReadRulesAsync(cancellation);
         var weights = Weights(found);
         return body with
         {
@@ -51,7 +58,7 @@ internal sealed class RoutedList(PublishedRouting routing, PublishedRouting.Vers
     /// <summary>In the order of the instances. 0 is no calls.</summary>
     private int[] Weights(ResolvedInstances found)
     {
-        var (all, rules) = (found.Instances, _rules.Rules);
+        var (all, rules) = (found.Instances, _rules);
         var callable = Enumerable
             .Range(0, all.Count)
             .Where(i => all[i].Record.Weight > 0 && (IsHealthy(i) || all[i].State == InstanceState.Critical));
