@@ -25,6 +25,7 @@ type follower[T any] struct {
 	yield        func(func()) // runs code of the program
 	validator    string       // empty if the server should ask no questions
 	reportsUsage bool
+	respondent   respondent
 
 	position   string
 	retry      int64
@@ -140,7 +141,10 @@ func (f *follower[T]) follow(ctx context.Context, wait time.Duration) error {
 	}
 	f.position = a.ID
 	if a.Question != nil {
-		f.report.Answer = f.replyTo(a.Question)
+		f.report.Answer = f.respondent.replyTo(ctx, a.Question, func(settings *node) error {
+			_, _, err := f.subscription.build(settings)
+			return err
+		})
 	}
 	switch {
 	case f.applied != nil && f.applied.Version == a.Version:
@@ -166,15 +170,6 @@ func (f *follower[T]) follow(ctx context.Context, wait time.Duration) error {
 		f.save()
 	}
 	return nil
-}
-
-func (f *follower[T]) replyTo(q *question) *reply {
-	var err error
-	f.yield(func() { _, _, err = f.subscription.build(q.tree()) })
-	if err != nil {
-		return &reply{ID: q.ID, Reason: reasonOf(err)}
-	}
-	return &reply{ID: q.ID, Accepted: true}
 }
 
 func (f *follower[T]) apply(next *snapshot) error {

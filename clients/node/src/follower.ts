@@ -24,12 +24,16 @@ interface Question {
 
 interface Reply {
   id: string;
-  accepted: boolean;
+  /** It is missing if the service cannot tell. */
+  accepted?: boolean;
   reason?: string;
 }
 
 /** The server keeps no more. */
 const reasonMax = 2000;
+
+/** The server waits no longer for an answer. */
+const questionMs = 2000;
 
 /** An outage must not delay the end of a service. */
 const goodbyeMs = 500;
@@ -53,6 +57,7 @@ export class Follower<T> extends Worker {
   #rejected?: { version: string; release: number; reason: string };
   /** For the next poll only. */
   #reply?: Reply;
+  #isValidatingQuestion = false;
 
   /** @param validator The server asks questions of one instance for each such text, and of none without it. */
   constructor(
@@ -148,12 +153,22 @@ export class Follower<T> extends Worker {
     if (!staged) await this.file?.save(applied, { hasSecrets: applied.secrets?.length !== 0 });
   }
 
-  async #replyTo({ id, settings }: Question): Promise<Reply> {
+  /** A validator that hangs must not keep releases from the service. No second question starts beside it. */
+  async #replyTo(question: Question): Promise<Reply> {
+    const cannotTell = { id: question.id };
+    if (this.#isValidatingQuestion) return cannotTell;
+    return (await this.within(questionMs, this.#validate(question))) ?? cannotTell;
+  }
+
+  async #validate({ id, settings }: Question): Promise<Reply> {
+    this.#isValidatingQuestion = true;
     try {
       await this.current.validate(settings);
       return { id, accepted: true };
     } catch (cause) {
       return { id, accepted: false, reason: reasonOf(cause) };
+    } finally {
+      this.#isValidatingQuestion = false;
     }
   }
 

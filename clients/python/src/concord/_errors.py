@@ -21,4 +21,6 @@ def describe(error: Any) -> str:
     """One line for people. The text of a pydantic error has several, and quotes the settings."""
     if type(error).__module__.startswith("pydantic") and hasattr(error, "errors"):
         return "; ".join(f"{':'.join(map(str, one['loc'])) or 'settings'}: {one['msg']}" for one in error.errors())
+    if type(error) is KeyError and error.args:  # Its text is only the key. Subclasses have sentences.
+        return f"The key {error} is missing."
     return str(error) or repr(error)

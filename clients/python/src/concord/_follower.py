@@ -2,6 +2,7 @@ import atexit
 import contextlib
 import dataclasses
 import os
+import threading
 import uuid
 from collections.abc import Sequence
 from typing import Any
@@ -16,6 +17,7 @@ from ._view import View
 from ._worker import POLL_SECONDS, Worker
 
 _REASON_MAX = 2000  # The server keeps no more.
+_QUESTION_SECONDS = 2  # The server waits no longer for an answer.
 _GOODBYE_SECONDS = 0.5  # An outage must not delay the end of a service.
 
 
@@ -27,6 +29,7 @@ class Follower(Worker):
     _rejected: dict[str, object] | None = None
     _retry = 0
     _reply: dict[str, object] | None = None  # For the next poll only.
+    _question_thread: threading.Thread | None = None
 
     def __init__(
         self,
@@ -75,8 +78,10 @@ class Follower(Worker):
 
     def _continue_in_child(self) -> None:
         """It keeps the name of its parent. So they are canaries together, and its end aborts no rollout."""
-        if not self._follow_forks:
+        # A child that the validator has forked is no copy of the service.
+        if not self._follow_forks or threading.current_thread() is self._question_thread:
             return
+        self._question_thread = None
         # The parent may have received a release that it had not applied yet.
         self._position = _position_after(self._current.snapshot) if self._current.snapshot else "0"
         super()._continue_in_child()
@@ -143,12 +148,27 @@ class Follower(Worker):
             self._file.save(vars(applied), has_secrets=applied.secrets != [])
 
     def _reply_to(self, question: Any) -> dict[str, object]:
-        """Tells whether the service would accept settings that are not published."""
-        try:
-            self._current.validate(question["settings"])
-        except REFUSALS as error:
-            return {"id": question["id"], "accepted": False, "reason": _reason(error)}
-        return {"id": question["id"], "accepted": True}
+        """Tells whether the service would accept settings that are not published. Without `accepted`, it cannot tell.
+
+        A validator that hangs must not keep releases from the service, so it runs in a thread of its own.
+        """
+        verdict: dict[str, object] = {}
+
+        def validate() -> None:
+            try:
+                self._current.validate(question["settings"])
+            except REFUSALS as error:
+                verdict.update(accepted=False, reason=_reason(error))
+            else:
+                verdict.update(accepted=True)
+
+        # A thread cannot be interrupted. So no second one starts beside one that hangs.
+        if not (self._question_thread and self._question_thread.is_alive()):
+            name = f"concord {self._name} question"
+            self._question_thread = threading.Thread(target=validate, name=name, daemon=True)
+            self._question_thread.start()
+            self._question_thread.join(_QUESTION_SECONDS)
+        return {"id": question["id"], **verdict}
 
     def _apply(self, snapshot: Snapshot) -> None:
         self._current.apply(snapshot)

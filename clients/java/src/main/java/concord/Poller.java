@@ -8,10 +8,12 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** Follows the releases of one subscription with long polls, and answers the server's questions. */
 final class Poller<T> implements Feed {
     private static final Duration GOODBYE_TIME = Duration.ofSeconds(2); // An outage must not hold up a shutdown.
+    private static final long QUESTION_MILLIS = 2000; // The server waits no longer for an answer.
     private static final Set<String> UNPUBLISHED =
             Set.of("unknown_application", "unknown_environment", "unknown_configuration");
 
@@ -24,6 +26,7 @@ final class Poller<T> implements Feed {
     private volatile String position;
     private volatile long retry;
     private ObjectNode reply; // For the worker's next poll only.
+    private Thread questionThread; // Only the worker uses it.
 
     /** The validator identifies the code that validates, and is null if there is none. */
     Poller(ConcordClient client, SettingsOptions<T> options, SettingsState<T> state, String validator) {
@@ -103,10 +106,13 @@ final class Poller<T> implements Feed {
         }
     }
 
-    private void follow() {
+    private void follow() throws InterruptedException {
         ObjectNode pending = reply;
         reply = null;
         JsonNode answer = poll(Worker.POLL_TIME, pending);
+        if (answer.hasNonNull("question")) {
+            reply = replyTo(answer.get("question"));
+        }
         try {
             worker.shielded(() -> take(answer));
         } catch (RejectedException e) {
@@ -128,9 +134,6 @@ final class Poller<T> implements Feed {
 
     private void take(JsonNode answer) {
         position = answer.required("id").asText();
-        if (answer.hasNonNull("question")) {
-            reply = replyTo(answer.get("question"));
-        }
         if (answer.has("settings")) {
             retry = answer.path("retry").asLong();
             for (JsonNode problem : answer.path("problems")) {
@@ -140,14 +143,29 @@ final class Poller<T> implements Feed {
         state.offer(Snapshot.of(answer));
     }
 
+    /**
+     * A validator that hangs must not keep releases from the service, so it runs in a thread of its own, and no second
+     * one starts beside it. A reply with only the id means that the service cannot tell.
+     */
+    private ObjectNode replyTo(JsonNode question) throws InterruptedException {
+        var verdict = new AtomicReference<>(Json.object());
+        if (questionThread == null || !questionThread.isAlive()) {
+            Snapshot proposed = Snapshot.of(question);
+            questionThread = new Thread(() -> verdict.set(verdictOn(proposed)), "concord question " + options.scope());
+            questionThread.setDaemon(true);
+            questionThread.start();
+            questionThread.join(QUESTION_MILLIS);
+        }
+        return verdict.get().put("id", question.path("id").asText());
+    }
+
     /** Tells whether the service would accept settings that are not published. */
-    private ObjectNode replyTo(JsonNode question) {
-        ObjectNode result = Json.object().put("id", question.path("id").asText());
+    private ObjectNode verdictOn(Snapshot proposed) {
         try {
-            state.check(Snapshot.of(question));
-            return result.put("accepted", true);
+            state.check(proposed);
+            return Json.object().put("accepted", true);
         } catch (RejectedException e) {
-            return result.put("accepted", false).put("reason", e.reason());
+            return Json.object().put("accepted", false).put("reason", e.reason());
         }
     }
 }

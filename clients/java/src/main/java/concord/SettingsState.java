@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /**
  * What a subscription has applied and rejected. It knows no server. It is thread-safe, and the application's callbacks
- * run under its lock.
+ * run under its lock, except for a question.
  */
 final class SettingsState<T> {
     private static final Snapshot NOTHING = new Snapshot("", 0, 0, false, Json.object(), Json.object(), List.of());
@@ -48,8 +48,11 @@ final class SettingsState<T> {
         return current.release();
     }
 
-    /** Binds and validates, and changes nothing. Throws {@link RejectedException}. */
-    synchronized Decoded<T> check(Snapshot snapshot) {
+    /**
+     * Binds and validates, and changes nothing. It takes no lock, because a question that hangs must not hold up a
+     * release. Throws {@link RejectedException}.
+     */
+    Decoded<T> check(Snapshot snapshot) {
         return options.check(snapshot, decoder);
     }
 

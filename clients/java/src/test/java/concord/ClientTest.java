@@ -28,6 +28,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
@@ -178,6 +179,44 @@ class ClientTest {
             }
 
             assertEquals(List.of(1, 0, 0), List.of(pool.value().size(), changes.get(), log.size()));
+        }
+    }
+
+    @Test
+    void validatorThatHangsOnAQuestionHoldsUpNoRelease() throws Exception {
+        String question = "{'id': '1', 'version': 'v1', 'release': 1, 'revision': 1,"
+                + "'question': {'id': '%s', 'settings': {'size': %d}}}";
+        var hanging = new LinkedBlockingQueue<Thread>();
+        var gate = new Semaphore(0);
+        try (var client = builder.build()) {
+            var pool = client.subscribe("a/b", Pool.class, options -> options.validate(next -> {
+                if (next.size() == 99) {
+                    hanging.add(Thread.currentThread());
+                    gate.acquireUninterruptibly();
+                }
+            }));
+            answer(polls.take(), 200, question.formatted("hangs", 99));
+            HttpExchange poll = polls.take();
+            assertEquals(BinderTest.json("{'id': 'hangs'}"), report(poll).get("answer"));
+            answer(poll, 200, question.formatted("beside", 5));
+            poll = polls.take();
+            assertEquals(BinderTest.json("{'id': 'beside'}"), report(poll).get("answer"));
+            answer(poll, 200, release(2));
+            poll = polls.take();
+            assertEquals(2, pool.value().size());
+
+            gate.release();
+            hanging.take().join();
+            answer(poll, 200, question.formatted("later", 5));
+            poll = polls.take();
+            assertEquals(BinderTest.json("{'id': 'later', 'accepted': true}"), report(poll).get("answer"));
+
+            answer(poll, 200, question.formatted("last", 99));
+            assertTrue(hanging.take().isDaemon());
+            pool.close();
+            assertEquals(List.of(1, 0), List.of(goodbyes.get(), log.size()));
+        } finally {
+            gate.release();
         }
     }
 
