@@ -95,7 +95,16 @@ public sealed partial class LiveConfigurationTests
     private static async Task PublishDiscountAsync(string address, string discount)
     {
         await ConcordAsync(address, "config", "put", "orders/dev", $"Pricing:Discount={discount}");
-        await ConcordAsync(address, "config", "publish", "orders/dev", "-m", $"Discount {discount}");
+        await ConcordAsync(
+            address,
+            "config",
+            "publish",
+            "orders/dev",
+            "-m",
+            $"Discount {discount}",
+            "--confirm",
+            "rejected"
+        );
     }
 
     private static async Task WaitForInstanceAsync(string address, Func<JsonElement, bool> condition)

@@ -204,7 +204,7 @@ public sealed class SecretDraftTests : SecretFixture
     [InlineData(@"Bad JSON p\u00e4ss\u00e9.", "pässé", "Bad JSON (secret).")]
     [InlineData("'pin' is too short", "pin", "'(secret)' is too short")]
     [InlineData("bad: HUNTER22", "Host=db;Pwd=hunter22", "bad: (secret)")]
-    [InlineData("bad: first\\nsecond li...", "first\nsecond line", "bad: (secret)\\n(secret)...")]
+    [InlineData("bad: first\\nsecond li...", "first\nsecond line", "bad: (secret)...")]
     [InlineData("Limit is 0", "", "Limit is 0")]
     [InlineData("bad: (secret)", "TOP-SECRET-1", "bad: (secret)")]
     public void A_reason_loses_what_it_shares_with_a_secret(string reason, string secret, string expected) =>
