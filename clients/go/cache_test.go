@@ -36,7 +36,7 @@ func TestCacheFileIsReadWholeOrNotAtAll(t *testing.T) {
 	c := &cache{dir: filepath.Join(t.TempDir(), "new"), log: slog.Default}
 	file := c.file("shop", "shop/prod/@")
 	for i := range 50 {
-		want := snapshot{fmt.Sprint("v", i), random.Int64(), random.Int64(), randomGroup(random, 3), nil}
+		want := snapshot{fmt.Sprint("v", i), random.Int64(), random.Int64(), randomGroup(random, 3), nil, []string{}}
 		file.save(&savedSettings{file.header, want})
 		var got snapshot
 		equal(t, file.load(&got), true)
@@ -114,5 +114,26 @@ func TestAServiceRunsWithOneWarningIfNothingCanBeSaved(t *testing.T) {
 		equal(t, settings.Close(), nil)
 
 		equal(t, strings.Count(log.String(), "level=WARN"), 1)
+	}
+}
+
+func TestAFileWithSecretsIsDeletedAlsoAfterAStartFromIt(t *testing.T) {
+	const unchanged = `{"id": "3-v2", "version": "v2", "release": 2}`
+	named := strings.Replace(release(2), `"secrets": []`, `"secrets": ["size"]`, 1)
+	for _, test := range []struct{ saved, from, answer string }{
+		{named, "from=0-v2&", unchanged},
+		{strings.Replace(release(2), `"secrets": [], `, "", 1), "from=0&", named},
+	} {
+		dir := t.TempDir()
+		_, err := subscribeOnce(t, newMember(t, test.saved).url, WithCacheDir(dir), WithCacheSecrets(true))
+		equal(t, err, nil)
+
+		m := newMember(t, "<html>", "<html>", test.answer, `{"id": "4-v2", "version": "v2", "release": 2}`)
+		_, err = Subscribe[shop](ctx, connect(t, m.url, WithCacheDir(dir)), "shop/prod")
+		equal(t, err, nil)
+
+		contains(t, m.await("wait=10"), test.from)
+		m.await("from=4-v2")
+		equal(t, filesIn(t, dir), nil)
 	}
 }

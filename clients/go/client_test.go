@@ -120,7 +120,7 @@ func TestADeadlineAtAFrozenMemberStartsFromTheFile(t *testing.T) {
 
 	equal(t, err, nil)
 	equal(t, settings.Value(), shop{4})
-	m.await("from=9-v&") // The subscription outlives the context.
+	m.await("wait=10") // The subscription outlives the context.
 }
 
 func TestEndpoints(t *testing.T) {

@@ -27,13 +27,12 @@ type follower[T any] struct {
 	reportsUsage bool
 	respondent   respondent
 
-	position   string
-	retry      int64
-	report     report
-	first      *node
-	applied    *snapshot
-	hasSecrets bool // in the applied settings
-	hasWarned  bool // that they are not saved
+	position  string
+	retry     int64
+	report    report
+	first     *node
+	applied   *snapshot
+	hasWarned bool // that secrets are not saved
 }
 
 func newFollower[T any](client *Client, v view, s *Subscription[T]) (*follower[T], error) {
@@ -163,7 +162,7 @@ func (f *follower[T]) follow(ctx context.Context, wait time.Duration) error {
 	}
 	f.report.Rejected = nil
 	if a.Settings != nil {
-		f.hasSecrets = a.mayHaveSecrets()
+		f.applied.Secrets = a.Secrets
 	}
 	// A staged release may still be taken back. And nothing may be written after Close.
 	if !a.Staged && ctx.Err() == nil {
@@ -194,7 +193,7 @@ func (f *follower[T]) save() {
 	if f.file.path == "" {
 		return
 	}
-	if !f.hasSecrets || f.file.cache.savesSecrets {
+	if !f.applied.mayHaveSecrets() || f.file.cache.savesSecrets {
 		f.file.save(&savedSettings{f.file.header, *f.applied})
 		return
 	}

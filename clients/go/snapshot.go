@@ -13,11 +13,20 @@ type snapshot struct {
 	Settings map[string]any `json:"settings"`
 	// The texts of booleans that are written otherwise, such as True, by their keys.
 	Spellings map[string]string `json:"spellings,omitempty"`
+	Secrets   []string          `json:"secrets"` // their keys; nil if the server or the file does not tell
 }
 
-func (s *snapshot) position() string { return fmt.Sprintf("%d-%s", s.Revision, s.Version) }
-func (s *snapshot) tree() *node      { return newNode("", s.Settings, s.Spellings) }
-func (s *snapshot) isComplete() bool { return s.Version != "" && s.Settings != nil }
+func (s *snapshot) tree() *node          { return newNode("", s.Settings, s.Spellings) }
+func (s *snapshot) isComplete() bool     { return s.Version != "" && s.Settings != nil }
+func (s *snapshot) mayHaveSecrets() bool { return s.Secrets == nil || len(s.Secrets) > 0 }
+
+// position has no version if the secrets are unknown. The server then sends the settings again, and names them.
+func (s *snapshot) position() string {
+	if s.Secrets == nil {
+		return fmt.Sprint(s.Revision)
+	}
+	return fmt.Sprintf("%d-%s", s.Revision, s.Version)
+}
 
 // savedSettings is the content of a last known good file. The clients of all languages share its format.
 type savedSettings struct {
@@ -32,12 +41,8 @@ type answer struct {
 	Staged   bool
 	Retry    int64
 	Problems []string
-	Secrets  []string
 	Question *question
 }
-
-// mayHaveSecrets is also true for a server that does not say which keys are secret.
-func (a *answer) mayHaveSecrets() bool { return a.Secrets == nil || len(a.Secrets) > 0 }
 
 // UnmarshalJSON fails for JSON that is no answer, so that the next endpoint is tried.
 func (a *answer) UnmarshalJSON(text []byte) error {
