@@ -122,3 +122,15 @@ func TestBindOfAnySettingsSucceedsOrNamesAKey(t *testing.T) {
 		equal(t, copied, settings)
 	}
 }
+
+func TestAFieldWithTheTagConcordIsBoundAlthoughJSONSkipsIt(t *testing.T) {
+	type login struct {
+		Password string `concord:",required" json:"-"`
+		Session  string `json:"-"`
+	}
+
+	got, err := bound[login](t, `{"password": "a", "session": "b"}`)
+
+	equal(t, err, nil)
+	equal(t, got, login{Password: "a"})
+}

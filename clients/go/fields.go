@@ -36,6 +36,9 @@ func newField(declared reflect.StructField) (_ field, getsSettings bool) {
 	name, option, _ := strings.Cut(own, ",")
 	if name == "" {
 		name, _, _ = strings.Cut(declared.Tag.Get("json"), ",")
+		if hasOwn && name == "-" { // Programs use json:"-" to keep a password out of their own output.
+			name = ""
+		}
 	}
 	if name == "-" {
 		return field{}, false
