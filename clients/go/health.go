@@ -73,15 +73,17 @@ func (h *healthCheck) watch(ctx context.Context, report func(status)) {
 	}
 }
 
-// run starts no second call while one hangs.
+// run starts no second call while one hangs. It ignores a late result, or a slow instance would pass every other check.
 func (h *healthCheck) run(ctx context.Context) status {
+	late := status{StateCritical, "the health check has not ended in time"}
+	if h.running != nil && len(h.running) == 0 {
+		return late
+	}
 	ctx, cancel := context.WithTimeout(ctx, h.timeout)
 	defer cancel()
-	if h.running == nil {
-		result := make(chan error, 1)
-		h.running = result
-		go func() { result <- recovered(func() error { return h.call(ctx) }) }()
-	}
+	result := make(chan error, 1)
+	h.running = result
+	go func() { result <- recovered(func() error { return h.call(ctx) }) }()
 	select {
 	case err := <-h.running:
 		h.running = nil
@@ -90,6 +92,6 @@ func (h *healthCheck) run(ctx context.Context) status {
 		}
 		return status{state: StatePassing}
 	case <-ctx.Done():
-		return status{StateCritical, "the health check has not ended in time"}
+		return late
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -19,6 +20,7 @@ type lease struct {
 	path      string
 	body      registrationBody
 	status    func() status // what the entry should say now
+	isDrained atomic.Bool   // A server has confirmed the drain.
 
 	mu         sync.Mutex // is held during requests, so that the server gets the states in their order
 	generation int64      // 0 while it is not registered
@@ -82,7 +84,7 @@ func (l *lease) register(ctx context.Context) error {
 	if err := l.extend(ctx, call{method: http.MethodPut, path: l.path, body: body}); err != nil {
 		return err
 	}
-	l.reported = current
+	l.confirm(current)
 	return nil
 }
 
@@ -113,8 +115,13 @@ func (l *lease) report(ctx context.Context) error {
 	if err := l.transport.do(ctx, request, nil); err != nil {
 		return err
 	}
-	l.reported = current
+	l.confirm(current)
 	return nil
+}
+
+func (l *lease) confirm(reported status) {
+	l.reported = reported
+	l.isDrained.Store(reported.state == stateDraining)
 }
 
 func (l *lease) deregister() error {
@@ -123,7 +130,7 @@ func (l *lease) deregister() error {
 	if l.generation == 0 {
 		return nil
 	}
-	request := call{method: http.MethodDelete, path: l.path, query: l.query()}
+	request := call{method: http.MethodDelete, path: l.path, query: l.query(), timeout: l.timeout()}
 	err := l.transport.do(context.Background(), request, nil)
 	if hasCode(err, goneCodes...) || hasCode(err, "superseded") {
 		return nil

@@ -40,12 +40,13 @@ func WithDrainTime(drainTime time.Duration) RegisterOption {
 
 // Registration keeps an instance registered. [Client.Register] makes one.
 type Registration struct {
-	lease      *lease
-	worker     *worker
-	log        logger
-	drainTime  time.Duration
-	stopChecks context.CancelFunc
-	changed    chan struct{} // wakes the worker
+	lease        *lease
+	worker       *worker
+	log          logger
+	drainTime    time.Duration
+	announceTime time.Duration // Servers that hang must not keep a service from stopping.
+	stopChecks   context.CancelFunc
+	changed      chan struct{} // wakes the worker
 
 	mu     sync.Mutex
 	status status
@@ -78,12 +79,13 @@ func (c *Client) Register(
 
 	checks, stopChecks := context.WithCancel(context.Background())
 	r := &Registration{
-		log:        c.log.with("service", service, "instance", id),
-		drainTime:  o.drainTime,
-		stopChecks: stopChecks,
-		changed:    make(chan struct{}, 1),
-		status:     first,
-		drained:    make(chan struct{}),
+		log:          c.log.with("service", service, "instance", id),
+		drainTime:    o.drainTime,
+		announceTime: 10 * time.Second,
+		stopChecks:   stopChecks,
+		changed:      make(chan struct{}, 1),
+		status:       first,
+		drained:      make(chan struct{}),
 	}
 	path := instancesPath(service) + "/" + url.PathEscape(id)
 	r.lease = &lease{transport: c.transport, path: path, body: body, status: r.currentStatus}
@@ -161,12 +163,26 @@ func (r *Registration) beginDrain() <-chan struct{} {
 }
 
 func (r *Registration) drain() error {
-	if !r.lease.isRegistered() { // No caller knows it.
+	ctx, cancel := context.WithTimeout(context.Background(), r.announceTime)
+	defer cancel()
+	unknown, announced := make(chan struct{}), make(chan error, 1)
+	go func() { // Both calls wait for a request of the worker.
+		if r.lease.isRegistered() {
+			announced <- r.lease.sync(ctx)
+		} else {
+			close(unknown)
+		}
+	}()
+	var err error
+	select {
+	case <-unknown: // No caller knows it.
 		return nil
+	case err = <-announced:
+	case <-ctx.Done():
+		err = fmt.Errorf("%w: the drain has not been confirmed in time", ErrUnavailable)
 	}
-	err := r.lease.sync(context.Background())
 	time.Sleep(r.drainTime)
-	if err != nil && r.lease.idleTime() > 0 { // The worker has got through meanwhile.
+	if r.lease.isDrained.Load() { // The worker may have got through meanwhile.
 		return nil
 	}
 	return err

@@ -3,6 +3,8 @@ package concord
 import (
 	"context"
 	"errors"
+	"fmt"
+	"net/http"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -74,10 +76,14 @@ func TestAHealthCheckThatPanicsOrHangsIsCritical(t *testing.T) {
 	for range 3 {
 		equal(t, check.run(ctx).state, StateCritical)
 	}
-	close(release)
-	check.timeout = time.Minute
-	equal(t, check.run(ctx).state, StatePassing)
+	release <- nil
 	equal(t, calls.Load(), 1)
+
+	for calls.Load() == 1 { // The late success does not count.
+		equal(t, check.run(ctx).state, StateCritical)
+	}
+	close(release)
+	eventually(t, func() bool { return check.run(ctx).state == StatePassing })
 }
 
 func TestANoteIsCutToWhatTheServerTakes(t *testing.T) {
@@ -135,4 +141,24 @@ func TestCloseDoesNotRepeatADrain(t *testing.T) {
 
 func TestAnInstanceThatNobodyKnowsClosesWithoutADrain(t *testing.T) {
 	equal(t, register(t, outage(t), WithDrainTime(time.Hour)).Close(), nil)
+}
+
+func TestADrainEndsWhileTheServersHang(t *testing.T) {
+	hanging, recovery := make(chan struct{}, 100), make(chan struct{})
+	defer close(recovery)
+	endpoint := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/state") {
+			hanging <- struct{}{}
+			<-recovery
+		}
+		fmt.Fprint(w, granted)
+	})
+	client := connect(t, endpoint, WithTimeout(time.Hour))
+	registration, err := client.Register(ctx, "stock", Instance{URL: "http://a"}, noDrain)
+	equal(t, err, nil)
+	registration.announceTime = time.Millisecond
+	equal(t, registration.SetState(StateWarning, ""), nil)
+	<-hanging
+
+	is(t, registration.Drain(ctx), ErrUnavailable)
 }

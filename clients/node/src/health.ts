@@ -56,10 +56,14 @@ export class HealthMonitor extends Worker {
     void this.run();
   }
 
+  /** It ignores a late result, or a slow instance would pass every other check. */
   async measure(): Promise<Health> {
+    let result: Health | undefined;
     // No second call starts beside one that hangs.
-    this.#call ??= this.#runCheck().finally(() => (this.#call = undefined));
-    const result = await this.within(this.#timeoutMs, this.#call);
+    if (!this.#call) {
+      this.#call = this.#runCheck().finally(() => (this.#call = undefined));
+      result = await this.within(this.#timeoutMs, this.#call);
+    }
     return result ?? healthOf("critical", `The health check did not answer within ${this.#timeoutMs / 1000} s.`);
   }
 

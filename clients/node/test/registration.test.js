@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Stub, until } from "./stub.js";
 
@@ -42,6 +43,16 @@ test("a check that hangs is critical, and is not called again", async (t) => {
   assert.deepEqual([health.mock.callCount(), stub.sent("PUT a", "state")], [1, ["critical"]]);
   release();
   await until(() => stub.sent("PUT state", "state").includes("passing"));
+});
+
+test("a check that succeeds too late stays critical", async (t) => {
+  const stub = await start(t);
+  const health = t.mock.fn(() => setTimeout(300));
+
+  await register(stub, { health, healthIntervalMs: 1, healthTimeoutMs: 50 });
+
+  await until(() => health.mock.callCount() >= 3);
+  assert.deepEqual(calls(stub), ["PUT a critical"]);
 });
 
 test("only changes are sent, and none ends a drain", async (t) => {

@@ -1,6 +1,8 @@
 import asyncio
+import concurrent.futures
 import os
 import threading
+import time
 import unittest
 import warnings
 from typing import Any
@@ -24,7 +26,15 @@ class RegistrationTests(StubTest):
         def fail() -> None:
             raise OSError("no\r\ndatabase " + "😀" * 300)
 
+        def cancel() -> None:
+            raise asyncio.CancelledError
+
+        future: concurrent.futures.Future[bool] = concurrent.futures.Future()
+        future.set_result(False)
+
         for check, state, note in (
+            (cancel, "critical", "CancelledError"),
+            (lambda: future, "critical", "returned False"),
             (lambda: None, "passing", "^$"),
             (lambda: False, "critical", "returned False"),
             (lambda: asyncio.sleep(0), "critical", "cannot be async"),
@@ -50,6 +60,18 @@ class RegistrationTests(StubTest):
         self.assertEqual((calls, self.stub.sent("PUT a", "state")), ([1], ["critical"]))
         released.set()
         until(lambda: "passing" in self.stub.sent("PUT state", "state"))
+
+    def test_a_check_that_succeeds_too_late_stays_critical(self) -> None:
+        calls = []
+
+        def check() -> None:
+            calls.append(1)
+            time.sleep(0.3)
+
+        self.register(health=check, health_interval=0.001, health_timeout=0.05)
+
+        until(lambda: len(calls) >= 3)
+        self.assertEqual(self.calls(), [("PUT a", "critical")])
 
     def test_only_changes_are_sent_and_none_ends_a_drain(self) -> None:
         registration = self.register(state="starting")

@@ -1,3 +1,4 @@
+import concurrent.futures
 import dataclasses
 import inspect
 import re
@@ -6,7 +7,6 @@ from collections.abc import Callable
 from typing import Literal
 
 from ._context import Context
-from ._current import REFUSALS
 from ._errors import describe
 from ._worker import Worker
 
@@ -61,14 +61,15 @@ class HealthMonitor(Worker):
         self._stop()
 
     def measure(self) -> Health:
+        """It ignores a late result, or a slow instance would pass every other check."""
         # A thread cannot be interrupted. So no second call starts beside one that hangs.
         if not (self._call and self._call.is_alive()):
             self._call = threading.Thread(target=self._run_check, name=f"concord {self._name} check", daemon=True)
             self._call.start()
-        self._call.join(self._check.timeout)
-        if self._call.is_alive():
-            return Health("critical", f"The health check did not answer within {self._check.timeout:g} s.")
-        return self._result
+            self._call.join(self._check.timeout)
+            if not self._call.is_alive():
+                return self._result
+        return Health("critical", f"The health check did not answer within {self._check.timeout:g} s.")
 
     def _run_check(self) -> None:
         try:
@@ -76,7 +77,9 @@ class HealthMonitor(Worker):
             if inspect.iscoroutine(result):  # A lambda hides that the check is async, and it would always pass.
                 result.close()
                 raise TypeError("The health check cannot be async. Use asyncio.run_coroutine_threadsafe.")
-        except REFUSALS as error:
+            if isinstance(result, concurrent.futures.Future):  # As asyncio.run_coroutine_threadsafe returns it.
+                result = result.result()
+        except BaseException as error:  # asyncio.CancelledError and the timeouts of gevent are no Exception.
             self._result = Health.of("critical", describe(error))
         else:
             self._result = _RETURNED_FALSE if result is False else Health("passing")
