@@ -27,8 +27,7 @@ class Flags(Scenario):
                 variant = None if one["variant"] in ("on", "off") else {"name": one["variant"], "value": one["value"]}
                 clients.do("evaluate", one["key"], user, groups, gives=[one["metadata"]["enabled"], variant])
         clients.do("evaluate", "cache", "ann", [], gives=[False, None])
-        for answer in clients.ask("evaluate", "custom", "ann", []).values():
-            self.assertIn(answer, [{"error": "invalid_flag"}, [False, None]])
+        clients.do("evaluate", "custom", "ann", [], gives={"error": "invalid_flag"})
 
     def test_flags_send_no_validator(self):
         member = self.enterContext(Outage())

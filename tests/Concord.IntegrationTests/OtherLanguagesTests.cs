@@ -18,8 +18,8 @@ public sealed class OtherLanguagesTests
     }
 
     [Fact]
-    [LongTest("it runs one rollout for each language")]
-    public Task A_fleet_of_all_kinds_gets_one_release_and_each_can_stop_a_rollout()
+    [LongTest("it runs two rollouts and two restarts for each language")]
+    public Task A_fleet_of_all_kinds_stops_bad_rollouts_and_survives_restarts_and_an_outage()
     {
         Programs.Require("nginx", "nginx");
         return RunAsync("bash", "samples/Polyglot/demo.sh");
