@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -161,4 +162,48 @@ func TestADrainEndsWhileTheServersHang(t *testing.T) {
 	<-hanging
 
 	is(t, registration.Drain(ctx), ErrUnavailable)
+}
+
+func TestASupersededInstanceDoesNotTakeItsIDBack(t *testing.T) {
+	m := newMember(t, `{"generation": 1, "ttlSeconds": 1}`, `{"code": "superseded", "remedy": ""}`, granted)
+	register(t, m.url, noDrain)
+	m.await("/renew")
+
+	contains(t, <-m.requests, "/renew")
+}
+
+func TestAStateIsSentAgainAfterARequestThatMayHaveBeenApplied(t *testing.T) {
+	var registration atomic.Pointer[Registration]
+	var isPassing atomic.Bool
+	registration.Store(register(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		isPassing.Store(strings.Contains(string(body), "passing"))
+		if strings.Contains(string(body), "critical") {
+			registration.Load().setStatus(status{state: StatePassing})
+			w.WriteHeader(http.StatusGatewayTimeout)
+		}
+		fmt.Fprint(w, granted)
+	}), noDrain))
+	isPassing.Store(false)
+
+	equal(t, registration.Load().SetState(StateCritical, ""), nil)
+
+	eventually(t, isPassing.Load)
+}
+
+func TestAClientStaysOpenWhileItDrains(t *testing.T) {
+	var client atomic.Pointer[Client]
+	duringDrain := make(chan error, 100)
+	client.Store(connect(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/state") {
+			duringDrain <- client.Load().checkOpen()
+		}
+		fmt.Fprint(w, granted)
+	})))
+	_, err := client.Load().Register(ctx, "stock", Instance{URL: "http://a"}, noDrain)
+	equal(t, err, nil)
+
+	equal(t, client.Load().Close(), nil)
+
+	equal(t, <-duringDrain, nil)
 }

@@ -81,6 +81,29 @@ test("a state is sent again after a request that may have been applied", async (
   await until(() => stub.sent("PUT state", "state").includes("passing"));
 });
 
+test("a superseded instance does not take its id back", async (t) => {
+  const stub = await start(t, 0.9);
+  stub.answers.renew = "superseded";
+
+  await register(stub);
+
+  await stub.awaitRequests("POST renew");
+  assert.deepEqual(stub.sent("PUT a", "state"), ["passing"]);
+});
+
+test("a client follows its settings until it has drained", async (t) => {
+  const stub = await start(t);
+  stub.answers.poll = { id: "1-v", version: "v", release: 1, revision: 1, settings: {}, secrets: [] };
+  const client = stub.client({ cacheDir: "off" });
+  await client.subscribe("shop/prod");
+  await client.register("shop", url, { id: "a", drainTimeMs: 200 });
+
+  await client.close();
+
+  const ends = calls(stub).filter((call) => /DELETE|goodbye/.test(call));
+  assert.deepEqual(ends, ["DELETE a", "POST goodbye"]);
+});
+
 test("a client drains all instances before it deregisters one", async (t) => {
   const stub = await start(t);
   const client = stub.client();

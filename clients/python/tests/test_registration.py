@@ -96,6 +96,14 @@ class RegistrationTests(StubTest):
 
         until(lambda: "passing" in self.stub.sent("PUT state", "state"))
 
+    def test_a_superseded_instance_does_not_take_its_id_back(self) -> None:
+        self.stub.answers.update(a={"generation": 7, "ttlSeconds": 0.9}, renew="superseded")
+
+        self.register()
+
+        self.stub.await_requests("POST renew")
+        self.assertEqual(self.stub.sent("PUT a", "state"), ["passing"])
+
     def test_a_client_drains_all_instances_before_it_deregisters_one(self) -> None:
         self.stub.answers["b"] = self.stub.answers["a"]
         with self.client() as client:

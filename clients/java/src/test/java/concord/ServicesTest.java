@@ -97,6 +97,35 @@ class ServicesTest {
     }
 
     @Test
+    void stateIsSentAgainAfterARequestThatMayHaveBeenApplied() throws Exception {
+        server.answer(request -> REGISTERED);
+        try (var client = server.client().build()) {
+            var registration = client.register("scales", ADDRESS, options -> options.drainTime(Duration.ZERO));
+            server.next("PUT");
+            server.answer(request -> status(request).startsWith("critical") ? FakeServer.OUTAGE : REGISTERED);
+            registration.report(Health.critical("no database"));
+            server.next("/state");
+
+            registration.report(Health.passing());
+
+            server.next(request -> status(request).startsWith("passing"));
+        }
+    }
+
+    @Test
+    void supersededInstanceDoesNotTakeItsIdBack() throws Exception {
+        server.answer(request -> request.has("/state") ? FakeServer.refusal("superseded") : REGISTERED);
+        try (var client = server.client().build()) {
+            var registration = client.register("scales", ADDRESS, options -> options.drainTime(Duration.ZERO));
+
+            registration.report(Health.warning("slow"));
+
+            server.next("/state");
+            assertTrue(server.next("PUT").has("/state"));
+        }
+    }
+
+    @Test
     void closeDrainsAllRegistrationsBeforeItRemovesOneAlsoAfterAnInterrupt() throws Exception {
         server.answer(request -> REGISTERED);
         var drainTime = Duration.ofMillis(300);

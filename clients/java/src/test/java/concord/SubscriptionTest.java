@@ -124,6 +124,18 @@ class SubscriptionTest {
     }
 
     @Test
+    void startFromAFileThatDoesNotNameItsSecretsAsksForTheSettingsAgain() throws Exception {
+        Path file = Files.writeString(folder.resolve("pool.json"), json("""
+                {'format': 1, 'view': 'a/b/@', 'version': 'v', 'release': 2, 'revision': 9, 'settings': {'size': 4}}
+                """).toString());
+        try (var client = client()) {
+            assertEquals(4, client.subscribe("a/b", Pool.class, options -> options.cacheFile(file)).value().size());
+
+            assertTrue(server.next("wait=10").has("from=9&"));
+        }
+    }
+
+    @Test
     void fallbackCoversAnOutageButNoRefusal() throws Exception {
         var changed = new CompletableFuture<Pool>();
         try (var client = client()) {
