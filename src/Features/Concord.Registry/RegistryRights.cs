@@ -53,7 +53,18 @@ public sealed class RegistryRights(AccessRights rights, string user)
             return;
         }
 
-        if (query.Service.Length > 0)
+        if (
+            query is { Service.Length: > 0, Environment: "" }
+            && rights.AllowsSome(Access.Read, RegistryKeys.Environments)
+        )
+        {
+            Require(
+                Access.Read,
+                RegistryKeys.Instances(query.Service),
+                $"see the instances of {query.Service} in all environments, and the request names none"
+            );
+        }
+        else if (query.Service.Length > 0)
         {
             RequireSee(query.Service);
         }

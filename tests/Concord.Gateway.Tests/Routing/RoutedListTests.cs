@@ -199,6 +199,26 @@ public sealed class RoutedListTests(RestServer server) : IClassFixture<RestServe
         await team.RefusedAsync("caller", "config get routing/dev/shop", "ermission");
     }
 
+    [Fact]
+    public async Task A_caller_that_could_not_follow_the_list_is_refused_at_the_start()
+    {
+        const string List = "/v1/services/shop/instances?routed=true";
+        await using var team = await Team.StartAsync();
+        await team.OkAsync(
+            "root",
+            "role add caller",
+            "user add caller:caller --role caller",
+            "role grant-service caller discover shop/prod",
+            "service register shop --id a --address http://127.0.0.1:1 --environment prod"
+        );
+
+        var (status, body) = await team.RestAsync("caller", "GET", List);
+
+        Assert.Equal(HttpStatusCode.Forbidden, status);
+        Assert.Contains("in all environments, and the request names none", body, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.OK, (await team.RestAsync("caller", "GET", $"{List}&environment=prod")).Status);
+    }
+
     [Theory]
     [InlineData("state=passing")]
     [InlineData("limit=1")]

@@ -185,6 +185,12 @@ internal static class RegistryRest
         if (timeLimit == TimeSpan.Zero || since is null or 0)
         {
             var (found, next) = await access.Reader(http).InstancesAsync(query, page, http.RequestAborted);
+            if (list is not null)
+            {
+                // Its caller will poll next, and would keep this list for ever if only the polls were refused.
+                access.Reader(http).RequireMayFollow(query);
+            }
+
             return await AnswerAsync(http, found, found.Revision, list, next);
         }
 
