@@ -126,7 +126,7 @@ public sealed class RegistryReader(RegistryStore store)
     public void Keep(ResolvedInstances view) =>
         Hold(view, view.Instances.Sum(static one => ViewedBytes + NameBytesOf(one)));
 
-    /// <summary>A single read leaves out what the caller may not see. To follow a list, it must see all of it.</summary>
+    /// <summary>A single read leaves out what the caller may not see. A follower must see everything.</summary>
     public void RequireMayFollow(InstanceQuery query) => store.State().Rights.RequireSee(query);
 
     public async Task<ResolvedInstances> InstancesAsync(InstanceQuery query, CancellationToken cancellation) =>

@@ -208,7 +208,7 @@ public sealed class RoutedListTests(RestServer server) : IClassFixture<RestServe
             "root",
             "role add caller",
             "user add caller:caller --role caller",
-            "role grant-service caller discover shop/prod",
+            "role grant caller read /concord/registry/environments/prod/shop",
             "service register shop --id a --address http://127.0.0.1:1 --environment prod"
         );
 
