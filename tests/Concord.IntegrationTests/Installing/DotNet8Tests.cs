@@ -56,7 +56,7 @@ public sealed class DotNet8Tests
         await ConcordAsync("config put shop/prod Size=2");
         await ConcordAsync("config publish shop/prod -m valid --wait");
         await ConcordAsync("config put shop/prod Size=0");
-        await ConcordAsync("config publish shop/prod -m invalid");
+        await ConcordAsync("config publish shop/prod -m invalid --confirm rejected");
         await ShownAsync("config instances shop/prod", "small");
         await service.TellAsync("size\n");
         await service.WaitForExitAsync(TimeSpan.FromMinutes(5));

@@ -74,8 +74,9 @@ class HealthMonitor(Worker):
     def _run_check(self) -> None:
         try:
             result = self._check.function()
-            if inspect.iscoroutine(result):  # A lambda hides that the check is async, and it would always pass.
-                result.close()
+            if inspect.isawaitable(result):  # A lambda hides that the check is async, and it would always pass.
+                if inspect.iscoroutine(result):
+                    result.close()
                 raise TypeError("The health check cannot be async. Use asyncio.run_coroutine_threadsafe.")
             if isinstance(result, concurrent.futures.Future):  # As asyncio.run_coroutine_threadsafe returns it.
                 result = result.result()
