@@ -8,6 +8,7 @@ using Concord.Cli.Completion;
 using Concord.Cli.Config;
 using Concord.Cli.Contexts;
 using Concord.Cli.Coordination;
+using Concord.Cli.Development;
 using Concord.Cli.Engines;
 using Concord.Cli.FeatureFlags;
 using Concord.Cli.Files;
@@ -65,6 +66,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(ServiceCommands.Create());
         Add(MirrorCommands.Create());
         Add(KvCommands.Create());
+        Add(new DevCommand());
         Add(new RunCommand());
         Add(new RenderCommand());
         Add(new CommandGroup("sync", "Deliver settings to the workloads of a platform.", new SyncKubernetesCommand()));

@@ -22,6 +22,8 @@ internal static class Built
 
     public static string Orders => Program("Orders", "Orders");
 
+    public static string Checkout => Program("Checkout", "Checkout");
+
     public static string Echo => Program("Echo", "Echo");
 
     public static string Fleet => Program("Concord.Fleet", "Concord.Fleet");

@@ -25,21 +25,28 @@ public sealed class OtherLanguagesTests
         return RunAsync("bash", "samples/Polyglot/demo.sh");
     }
 
-    /// <summary>Runs the languages that are installed, and then counts as skipped if one is not.</summary>
-    private static async Task RunAsync(string interpreter, string script)
+    /// <summary>The installed languages, and what the others lack. Without any, the test is skipped.</summary>
+    internal static async Task<(string[] Languages, string[] Missing)> InstalledAsync()
     {
         var (exitCode, output) = await TestProcess.RunAsync("bash", [Repository.PathOf("clients/languages")]);
         Assert.True(exitCode == 0, output);
         var lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         var missing = lines.Where(static line => line.StartsWith("skipped", StringComparison.Ordinal)).ToArray();
-        var languages = string.Join(' ', lines.Except(missing));
+        var languages = lines.Except(missing).SelectMany(static line => line.Split(' ')).ToArray();
         Assert.SkipWhen(languages.Length == 0, output);
-        if (languages.Contains("python", StringComparison.Ordinal))
+        if (languages.Contains("python"))
         {
             var (failure, _) = await TestProcess.RunAsync(Python, ["-c", "import pydantic_core"]);
             Assert.SkipUnless(failure == 0, "PYTHON must name a Python with pydantic 2.");
         }
 
+        return (languages, missing);
+    }
+
+    /// <summary>Runs the languages that are installed, and then counts as skipped if one is not.</summary>
+    private static async Task RunAsync(string interpreter, string script)
+    {
+        var (languages, missing) = await InstalledAsync();
         await using var process = TestProcess.Start(
             interpreter,
             [Repository.PathOf(script)],
@@ -48,6 +55,6 @@ public sealed class OtherLanguagesTests
         await process.WaitForExitAsync(TimeSpan.FromMinutes(15));
 
         Assert.True(process.ExitCode == 0, process.Output);
-        Assert.SkipWhen(missing.Length > 0, $"passed for {languages}; {string.Join("; ", missing)}");
+        Assert.SkipWhen(missing.Length > 0, $"passed for {string.Join(' ', languages)}; {string.Join("; ", missing)}");
     }
 }

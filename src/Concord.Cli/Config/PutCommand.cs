@@ -171,7 +171,7 @@ internal sealed class PutCommand : CliCommand
     }
 
     /// <summary>The key of <c>KEY:=JSON</c> comes with its ':'.</summary>
-    private static (Dictionary<string, string>, Dictionary<string, SettingType>) SplitTypes(
+    public static (Dictionary<string, string>, Dictionary<string, SettingType>) SplitTypes(
         Dictionary<string, string> pairs
     )
     {

@@ -25,13 +25,20 @@ internal sealed partial class ChildProcess : IDisposable
 
     /// <param name="mark">The name of a variable in <paramref name="environment"/>. Its value is unique, so it
     /// identifies the processes of this command.</param>
+    /// <param name="withheld">The variables that it does not inherit.</param>
     public static ChildProcess Start(
         IReadOnlyList<string> command,
         IReadOnlyDictionary<string, string> environment,
-        string mark
+        string mark,
+        IEnumerable<string>? withheld = null
     )
     {
         var start = new ProcessStartInfo(command[0], command.Skip(1));
+        foreach (var name in withheld ?? [])
+        {
+            start.Environment.Remove(name);
+        }
+
         foreach (var (name, value) in environment)
         {
             start.Environment[name] = value;

@@ -12,7 +12,7 @@ internal static class GitCommit
             : host.Variable("GITHUB_SHA") ?? host.Variable("CI_COMMIT_SHA") ?? "";
 
     /// <summary>Null without git, and outside a repository.</summary>
-    private static async Task<string?> GitAsync(string directory, string[] arguments, CancellationToken stop)
+    public static async Task<string?> GitAsync(string directory, string[] arguments, CancellationToken stop)
     {
         try
         {

@@ -8,9 +8,8 @@ namespace Concord.Cli.Sidecar;
 /// <summary>One process of a program, with its registration.</summary>
 internal sealed class RunningProgram : IAsyncDisposable
 {
-    private const string MarkVariable = "CONCORD_RUN_ID";
-
-    private readonly SidecarContext _context;
+    private readonly Invocation _call;
+    private readonly SidecarLog _log;
     private readonly TimeSpan _stopTime;
     private readonly ChildProcess _process;
     private readonly CancellationTokenSource _leaving = new();
@@ -20,16 +19,14 @@ internal sealed class RunningProgram : IAsyncDisposable
     private volatile int _lastSignal;
 
     public RunningProgram(
-        SidecarContext context,
-        string[] command,
-        IDictionary<string, string> variables,
+        Invocation call,
+        SidecarLog log,
+        ChildProcess process,
         InstanceRegistration? instance,
         TimeSpan stopTime
     )
     {
-        (_context, _stopTime) = (context, stopTime);
-        var marked = new Dictionary<string, string>(variables) { [MarkVariable] = Guid.NewGuid().ToString("N") };
-        _process = ChildProcess.Start(command, marked, MarkVariable);
+        (_call, _log, _process, _stopTime) = (call, log, process, stopTime);
         Exit = _process.WaitAsync(CancellationToken.None);
         Listens = instance is null ? Task.CompletedTask : _listens.Task;
         _registering = instance is null ? Task.CompletedTask : RegisterAsync(instance, _leaving.Token);
@@ -68,7 +65,7 @@ internal sealed class RunningProgram : IAsyncDisposable
     public async Task EndAsync(Action<IReadOnlyList<int>>? giveUp = null)
     {
         await LeaveAsync();
-        await _process.EndAsync(_stopTime, _context.Time, CancellationToken.None, giveUp);
+        await _process.EndAsync(_stopTime, _call.Host.Time, CancellationToken.None, giveUp);
     }
 
     /// <summary>A program that has ended by itself may leave a daemon behind, as it could without Concord.</summary>
@@ -103,7 +100,7 @@ internal sealed class RunningProgram : IAsyncDisposable
     }
 
     private void WarnOfLeftovers(IReadOnlyList<int> processes) =>
-        _context.Log.Warn($"These processes may not be signalled, and still run: {string.Join(", ", processes)}.");
+        _log.Warn($"These processes may not be signalled, and still run: {string.Join(", ", processes)}.");
 
     private async Task LeaveAsync()
     {
@@ -116,10 +113,10 @@ internal sealed class RunningProgram : IAsyncDisposable
         var (name, endpoint) = ($"{instance.Service}/{instance.Id}", instance.Endpoints[0]);
         try
         {
-            _context.Log.Note($"Registering {name} once {endpoint.Url} accepts connections.");
+            _log.Note($"Registering {name} once {endpoint.Url} accepts connections.");
             while ((endpoint.Scheme != "udp" && await RefusesAsync(endpoint, stop)) || !await TryHoldAsync())
             {
-                await _context.PauseAsync(stop);
+                await Task.Delay(TimeSpan.FromSeconds(1), _call.Host.Time, stop);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -128,7 +125,7 @@ internal sealed class RunningProgram : IAsyncDisposable
         }
         catch (ConcordException refusal)
         {
-            _context.Log.Warn($"{name} is not registered. {refusal.Message}");
+            _log.Warn($"{name} is not registered. {refusal.Message}");
         }
 
         async Task<bool> TryHoldAsync()
@@ -136,8 +133,8 @@ internal sealed class RunningProgram : IAsyncDisposable
             _listens.TrySetResult();
             try
             {
-                await using var registration = await _context.Call.Client.Registry.RegisterAsync(instance, null, stop);
-                _context.Log.Note($"{name} is registered.");
+                await using var registration = await _call.Client.Registry.RegisterAsync(instance, null, stop);
+                _log.Note($"{name} is registered.");
                 await registration.Completion.WaitAsync(stop);
                 return true;
             }

@@ -1,3 +1,4 @@
+using Concord.Cli.Coordination;
 using Concord.Client.Registry;
 
 namespace Concord.Cli.Sidecar;
@@ -13,9 +14,11 @@ internal enum Watch
 }
 
 /// <summary>Runs one process of a program at a time, and watches it.</summary>
-internal sealed class Supervisor(SidecarContext context, string[] command, InstanceRegistration? instance)
+internal sealed class Supervisor(Invocation call, SidecarLog log, string[] command, InstanceRegistration? instance)
     : IAsyncDisposable
 {
+    private const string MarkVariable = "CONCORD_RUN_ID";
+
     private readonly TaskCompletionSource<int> _exit = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
     private RunningProgram? _running;
@@ -32,6 +35,9 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
 
     /// <summary>Zero also switches <see cref="Watch.Rollout"/> off.</summary>
     public required TimeSpan WatchTime { get; init; }
+
+    /// <summary>The variables of this process that the program does not inherit.</summary>
+    public IReadOnlyList<string> WithheldVariables { get; init; } = [];
 
     /// <summary>Raised when the program is ready or has failed, and when its watch time ends.</summary>
     public event Action? Changed;
@@ -60,6 +66,30 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
     /// <summary>The exit code of the last failure.</summary>
     public int? FailedWith { get; private set; }
 
+    /// <summary>Runs the work that starts the program, and returns the program's exit code.</summary>
+    /// <param name="work">It is cancelled when the program has ended.</param>
+    public async Task<ExitCode> RunAsync(Func<CancellationToken, Task> work, CancellationToken stop)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var running = work(ending.Token);
+        await Task.WhenAny(running, Exit);
+        await ending.CancelAsync();
+        try
+        {
+            await running;
+        }
+        catch (OperationCanceledException) when (Exit.IsCompleted)
+        {
+            // The program has ended, so it needs no more settings.
+        }
+        catch (CommandException) when (FailedWith is { } code)
+        {
+            return (ExitCode)code;
+        }
+
+        return (ExitCode)await Exit.WaitAsync(stop);
+    }
+
     /// <summary>Starts or restarts the program, and waits for its start time. Calls must not overlap.</summary>
     /// <exception cref="CommandException">The program has failed, and does not run.</exception>
     public async Task StartAsync(SortedDictionary<string, string> variables, Watch watch, CancellationToken stop)
@@ -74,7 +104,7 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
         (_failure, _isCanary, _isInWatchTime) = (null, watch == Watch.Rollout, watch != Watch.None);
         if (TryStart(variables) is { } started)
         {
-            await Task.WhenAny(started.Exit, Task.Delay(StartTime, context.Time, stop));
+            await Task.WhenAny(started.Exit, Task.Delay(StartTime, call.Host.Time, stop));
             stop.ThrowIfCancellationRequested();
 
             // A job may end at once. But a program that has served until this restart has refused its new settings.
@@ -125,7 +155,7 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
             if (_running is { } running)
             {
                 // A terminal sends Ctrl-C to the program too, and many programs take a second one as "abort".
-                var hasIt = number == ProcessSignals.Interrupt && context.Call.Host.IsTyped();
+                var hasIt = number == ProcessSignals.Interrupt && call.Host.IsTyped();
                 _ = running.SignalAsync(number, ends, hasIt);
                 if (ends)
                 {
@@ -161,14 +191,20 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
         {
             return _isEnding || Exit.IsCompleted
                 ? null
-                : _running = new(context, command, variables, instance, StopTime);
+                : _running = new(call, log, Start(variables), instance, StopTime);
         }
+    }
+
+    private ChildProcess Start(IDictionary<string, string> variables)
+    {
+        var marked = new Dictionary<string, string>(variables) { [MarkVariable] = Guid.NewGuid().ToString("N") };
+        return ChildProcess.Start(command, marked, MarkVariable, WithheldVariables);
     }
 
     private async Task WatchAsync(RunningProgram program)
     {
-        var since = context.Time.GetTimestamp();
-        await using var timer = context.Time.CreateTimer(
+        var since = call.Host.Time.GetTimestamp();
+        await using var timer = call.Host.Time.CreateTimer(
             _ => EndWatch(program),
             null,
             WatchTime,
@@ -177,7 +213,7 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
         await Task.WhenAny(program.Listens, program.Exit);
         Changed?.Invoke();
         var code = await program.Exit;
-        var watched = context.Time.GetElapsedTime(since);
+        var watched = call.Host.Time.GetElapsedTime(since);
         lock (_lock)
         {
             if (_running != program)

@@ -14,13 +14,19 @@ public static class ConcordLeaderExtensions
 {
     /// <summary>
     /// Adds a <see cref="ConcordClient"/> for these servers, unless there is one: <c>builder.AddConcord()</c> adds the
-    /// client that reads the configuration.
+    /// client that reads the configuration. It signs in with <c>CONCORD_TOKEN</c> or <c>CONCORD_USER</c>.
     /// </summary>
-    /// <exception cref="FormatException">An address cannot be read.</exception>
+    /// <exception cref="FormatException">An address or the user cannot be read.</exception>
     public static IServiceCollection AddConcordClient(this IServiceCollection services, string endpoints)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(endpoints);
-        return services.AddConcordClient(new ConcordClientOptions { Endpoints = ConcordEndpoints.Parse(endpoints) });
+        return services.AddConcordClient(
+            new ConcordClientOptions
+            {
+                Endpoints = ConcordEndpoints.Parse(endpoints),
+                Credentials = ConcordCredentials.FromEnvironment(),
+            }
+        );
     }
 
     /// <summary>Adds a <see cref="ConcordClient"/>, unless there is one. It uses the host's logging.</summary>

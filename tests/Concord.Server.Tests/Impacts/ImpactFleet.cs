@@ -35,8 +35,12 @@ public abstract class ImpactFleet : SecretServers, IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
+    /// <summary>Without the lines about questions, which only some ways put to the instances.</summary>
     private protected static IEnumerable<string> TextsOf(JsonNode impact) =>
-        impact["lines"]!.AsArray().Select(static one => (string)one!["text"]!);
+        impact["lines"]!
+            .AsArray()
+            .Select(static one => (string)one!["text"]!)
+            .Where(static text => !text.StartsWith("Not asked: ", StringComparison.Ordinal));
 
     private protected async Task DoAsync(params string[] lines)
     {

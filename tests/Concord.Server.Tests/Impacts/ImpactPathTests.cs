@@ -305,6 +305,7 @@ public sealed class ImpactPathTests : ImpactFleet
         var copy = impact.DeepClone().AsObject();
         copy.Remove("lines");
         copy.Remove("unconfirmed");
+        copy.Remove("notAsked");
         return copy.ToJsonString();
     }
 

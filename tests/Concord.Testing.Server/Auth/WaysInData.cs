@@ -235,6 +235,7 @@ internal static class WaysInData
         ["concord.v1.Configs/ListReleases"] = ("grep", static _ => new ListReleasesRequest()),
         ["concord.v1.Configs/GetRelease"] = ("grep", static _ => new GetReleaseRequest { Number = 1 }),
         ["concord.v1.Configs/GetEffective"] = ("rep", static _ => new GetEffectiveRequest { View = ShopView }),
+        ["concord.v1.Development/GetLocalView"] = ("rep", static _ => new GetLocalViewRequest { View = ShopView }),
         ["concord.v1.Configs/Explain"] = ("rep", static _ => new ExplainRequest { View = ShopView }),
         ["concord.v1.Configs/Watch"] = ("rep", static _ => new WatchConfigRequest
         {

@@ -40,7 +40,7 @@ public static class ConfigsSlice
         services.AddHostedService<ConfigStoreFollower>();
         services.AddHostedService<LossChecker>();
 
-        services.AddNative<SchemasService>().AddNative<ConfigsService>();
+        services.AddNative<SchemasService>().AddNative<ConfigsService>().AddNative<DevelopmentService>();
 
         return services.AddJson(RestJson.Default);
     }
@@ -51,6 +51,7 @@ public static class ConfigsSlice
         routes.MapHistory();
         routes.MapBulk();
         routes.AddService<SchemasService>("Schemas");
+        routes.AddService<DevelopmentService>("Development");
         app.Services.GetRequiredService<OtherServers>().Answer(app.Services.GetRequiredService<FleetInstances>().Tell);
 
         var cluster = app.Services.GetRequiredService<ICluster>();

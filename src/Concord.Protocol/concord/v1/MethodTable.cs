@@ -58,6 +58,7 @@ internal static class MethodTable
             ["ConfigEnvironments/RestoreScope"] = ConfigEdit,
             ["ConfigEnvironments/GetEnvironmentKeys"] = ConfigRead,
             ["ConfigEnvironments/EditEnvironmentKeys"] = ConfigEdit,
+            ["Development/GetLocalView"] = ConfigRead,
             ["Flags/ListFlags"] = ConfigRead,
             ["Flags/EvaluateFlags"] = ConfigRead,
             ["Flags/ChangeFlag"] = ConfigEdit,

@@ -7,7 +7,11 @@ public sealed record RoleTemplate(string Name, string Meaning, IReadOnlyList<Con
 {
     private const string Registry = "/concord/registry/";
 
-    private static readonly RoleTemplate Developer = new("developer", "edits, and publishes in dev", [Edit]);
+    private static readonly RoleTemplate Developer = new(
+        "developer",
+        "edits, publishes in dev, and finds the services of dev",
+        [Edit]
+    );
 
     private static readonly RoleTemplate OnCall = new(
         "on-call",
@@ -48,8 +52,15 @@ public sealed record RoleTemplate(string Name, string Meaning, IReadOnlyList<Con
 
         var development = ((string[])["dev", "development"])
             .Where(name => this == Developer && NamePattern.Matches(scope.Environment, name))
-            .Select(name => scope with { Right = Publish, Environment = name });
-        return ([.. Rights.Select(right => scope with { Right = right }), .. development], [.. KeysFor(scope)]);
+            .Select(name => scope with { Right = Publish, Environment = name })
+            .ToList();
+        return (
+            [.. Rights.Select(right => scope with { Right = right }), .. development],
+            [
+                .. KeysFor(scope),
+                .. development.Select(static one => ($"{Registry}environments/{one.Environment}/", true, false)),
+            ]
+        );
     }
 
     /// <summary>A range of keys cannot express every pattern. Such a target gets no rights on services.</summary>

@@ -85,6 +85,29 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
                 : Inspect(state, query);
     }
 
+    /// <inheritdoc cref="LocalView"/>
+    public async Task<LocalView> GetWithAsync(
+        ViewKey key,
+        LocalValues local,
+        string knownSources,
+        CancellationToken cancellation
+    )
+    {
+        var isNewest = await store.TryCatchUpAsync(cancellation);
+        var found = await ReadViewAsync(
+            new(key),
+            isNewest,
+            state => LocalView.Of(state, key, local, knownSources),
+            cancellation
+        );
+        if (found.View is { } view)
+        {
+            store.NoteShown(key.Scope, view.Release, view.Access.Shown);
+        }
+
+        return found;
+    }
+
     /// <summary>
     /// The view in this member's present state, for the server's own use. Callers that miss the cache at the same time
     /// share one resolution.

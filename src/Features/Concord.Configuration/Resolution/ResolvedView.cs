@@ -120,8 +120,10 @@ public sealed class ResolvedView
     private int ProblemsOfMerge { get; init; }
 
     /// <summary>The type that typed clients get for one of the settings.</summary>
-    public ScalarKind TypeOf(ResolvedSetting setting) =>
-        setting.Raw.TypeIn(Layers.Layers[setting.Raw.Layer].Head.Format);
+    public ScalarKind TypeOf(ResolvedSetting setting) => TypeOf(setting.Raw);
+
+    /// <summary>The same for a value of <see cref="Tree"/>.</summary>
+    internal ScalarKind TypeOf(ConfigValue value) => value.TypeIn(Layers.Layers[value.Layer].Head.Format);
 
     public static string TextOf(string version) =>
         version.Length > SettingList.TextVersionDigits ? version[..SettingList.TextVersionDigits] : version;

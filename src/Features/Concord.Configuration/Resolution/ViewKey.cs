@@ -152,6 +152,8 @@ public sealed class ViewKey : IEquatable<ViewKey>
     public ViewKey With(Labels labels) =>
         labels.Equals(Labels) ? this : new(Application, Environment, Names, labels, Release, Staged);
 
+    internal ViewKey WithoutRelease() => new(Application, Environment, Names, Labels);
+
     internal ViewKey WithStaged(long staged) =>
         staged == Staged ? this : new(Application, Environment, Names, Labels, Release, staged);
 

@@ -46,7 +46,11 @@ public sealed class ViewLayers
 
     public IReadOnlyList<Layer> Layers => _layers;
 
-    public ViewAccess Access => field ??= new(_layers.Select(static layer => layer.Head.Path), _importer);
+    public ViewAccess Access
+    {
+        get => field ??= new(_layers.Select(static layer => layer.Head.Path), _importer);
+        private init;
+    }
 
     /// <summary>Each configuration that the key names is published, at least as an overlay.</summary>
     public bool IsComplete { get; private set; } = true;
@@ -134,6 +138,20 @@ public sealed class ViewLayers
         other._scopes.UnionWith(_scopes);
         other._imports.AddRange(_imports);
         return other;
+    }
+
+    /// <summary>These layers below some that the reader has supplied, and therefore needs no right for.</summary>
+    internal ViewLayers Below(IEnumerable<PublishedHead> own)
+    {
+        var all = new ViewLayers(_key)
+        {
+            Access = Access,
+            Release = Release,
+            Revision = Revision,
+        };
+        all._layers.AddRange([.. _layers, .. own.Select(static head => new Layer(head, LayerKind.Overlay))]);
+        all._problems.AddRange(_problems);
+        return all;
     }
 
     /// <summary>A service that has only shared settings needs no empty document of its own.</summary>

@@ -146,6 +146,18 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         return after;
     }
 
+    /// <summary>As <see cref="With"/>, for documents that exist only as trees.</summary>
+    internal ConfigState WithTrees(IReadOnlyList<(PlannedChange Change, ConfigNode Tree)> documents)
+    {
+        var after = With(documents.Select(static one => one.Change));
+        foreach (var (change, tree) in documents)
+        {
+            after._plannedTrees[change.Path] = tree;
+        }
+
+        return after;
+    }
+
     /// <summary>
     /// The state after a release, even one that is still being rolled out. 0 is what is published for everybody. Drafts
     /// are always the present ones.

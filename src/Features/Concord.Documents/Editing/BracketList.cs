@@ -70,7 +70,7 @@ public static class BracketList
     private static ConfigNode? Find(ConfigNode tree, string key) => tree.At(key.Split(KeyText.Separator));
 
     /// <summary>Null unless the text is a flat list in the syntax of YAML, which includes that of JSON.</summary>
-    private static List<string>? Parse(string text)
+    public static IReadOnlyList<string>? Parse(string text)
     {
         // The scanner keeps a token for each open bracket before the parser can refuse the second one.
         if (text is not ['[', .., ']'] || text.AsSpan().CountAny('[', '{') > ConfigLimits.KeysPerEdit)
