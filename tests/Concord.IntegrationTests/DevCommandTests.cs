@@ -49,7 +49,9 @@ public sealed class DevCommandTests : IAsyncLifetime
             services.Add((language, process, await DeveloperMachine.UrlOfAsync(process)));
         }
 
-        var checkout = await DeveloperMachine.UrlOfAsync(_machine.Start($"{Dev} -- {Built.Checkout} {Listen}"));
+        var checkout = await DeveloperMachine.UrlOfAsync(
+            _machine.Start($"{Dev} --no-variables -- {Built.Checkout} {Listen}")
+        );
         await AllCallAsync("version=shared");
 
         // The developer's own instance takes the calls of all these programs.

@@ -73,6 +73,7 @@ internal sealed class DeveloperMachine : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_running.Select(static one => one.TerminateAsync()));
+        _running.ForEach(static one => TestContext.Current.TestOutputHelper?.WriteLine(one.Output));
         await Task.WhenAll(_running.Select(static one => one.DisposeAsync().AsTask()));
         await _server.DisposeAsync();
         Http.Dispose();
