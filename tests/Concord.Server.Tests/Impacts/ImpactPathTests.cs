@@ -303,9 +303,8 @@ public sealed class ImpactPathTests : ImpactFleet
     private static string Records(JsonNode impact)
     {
         var copy = impact.DeepClone().AsObject();
-        copy.Remove("lines");
-        copy.Remove("unconfirmed");
-        copy.Remove("notAsked");
+        string[] answers = ["accepted", "rejected", "rejections", "alreadyRejecting", "notAsked"];
+        Array.ForEach(["lines", "unconfirmed", .. answers], name => copy.Remove(name));
         return copy.ToJsonString();
     }
 
