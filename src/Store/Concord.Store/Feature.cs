@@ -12,6 +12,7 @@ public sealed class Feature
     public static readonly Feature MappedWorkloads = new(Sixth, "Trust rules with {app} and {env}");
     public static readonly Feature ReadingRules = new(Sixth, "The new rules for reading documents");
     public static readonly Feature ConfirmedReviews = new(Sixth, "Confirmations in reviews and schedules");
+    public static readonly Feature NarrowApprovals = new(Sixth, "Approvals that outlast unrelated releases");
     public static readonly Feature NacosTokens = new(Sixth, "Tokens for Nacos clients");
     public static readonly Feature Questions = new(Sixth, "Questions to running services");
 

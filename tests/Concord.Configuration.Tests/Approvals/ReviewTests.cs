@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Concord.AccessControl.Machines;
+using Concord.Configuration.Drafts;
 using Concord.Configuration.Encryption;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Reviews;
@@ -66,6 +67,28 @@ public sealed class ReviewTests : IAsyncLifetime
         await _team.RefusedAsync("max", "review approve 2", "Authors cannot approve");
         await _team.RefusedAsync("amy", "review approve 1", "was withdrawn");
         await _team.RefusedAsync("pat", "review approve 2", "may not approve");
+    }
+
+    [Theory]
+    [InlineData("Ann (as ci)", "ann", true)]
+    [InlineData("ann (as ci)", "oidc:Ann", true)]
+    [InlineData("ann (as ci)", "oidc:ann@corp.com", true)]
+    [InlineData("Ann@Corp.com (as ci)", "oidc:ann@corp.com", true)]
+    [InlineData("ann@corp.com (as ci)", "ann", true)]
+    [InlineData("ann@other.com (as ci)", "oidc:ann@corp.com", false)]
+    [InlineData("anna (as ci)", "ann", false)]
+    [InlineData("root@runner (as ci)", "root", false)]
+    [InlineData("Ann", "ann", false)]
+    public void An_author_names_a_user(string author, string user, bool names) =>
+        Assert.Equal(names, People.Names(author, user));
+
+    [Fact]
+    public async Task The_author_that_a_pipeline_names_cannot_approve()
+    {
+        await _team.OkAsync("pat", $"{Request} --confirm others --author Amy");
+
+        await _team.RefusedAsync("amy", "review approve 1", "Authors cannot approve");
+        await _team.ShowsAsync("abe", "review approve 1", "is ready");
     }
 
     [Fact]
@@ -252,6 +275,7 @@ public sealed class ReviewTests : IAsyncLifetime
     [Fact]
     public async Task A_required_rollout_cannot_be_shortened_and_its_abort_needs_nothing()
     {
+        await using var fleet = await _team.ConnectAsync();
         await _team.OkAsync("root", "policy set */prod --strategy canary");
         await _team.ApproveAsync();
         await _team.RefusedAsync("pat", Publish, "strategy canary");
@@ -303,6 +327,7 @@ public sealed class ReviewTests : IAsyncLifetime
     [Fact]
     public async Task Skipping_steps_needs_the_emergency_right_where_the_policy_applies()
     {
+        await using var fleet = await _team.ConnectAsync();
         await _team.OkAsync(
             "root",
             "policy set */prod --approvals 0 --strategy canary",

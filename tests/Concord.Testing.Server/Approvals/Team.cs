@@ -4,6 +4,7 @@ using System.Text;
 using Concord.Settings;
 using Concord.Tests.Auth;
 using Concord.Tests.Cli;
+using Concord.Tests.Configs;
 using Concord.Tests.Configs.Rest;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -83,6 +84,16 @@ internal sealed class Team(AuthServer server) : IAsyncDisposable
         var number = (await OkAsync("pat", $"review request {targets} -m m --confirm others")).Split(' ')[1];
         await OkAsync("amy", $"review approve {number}");
         return number;
+    }
+
+    /// <summary>Connects an instance of orders/prod, so that a required rollout has a canary.</summary>
+    public async Task<SampleFleet> ConnectAsync()
+    {
+        var fleet = new SampleFleet("orders", _ =>
+            new() { Endpoints = [new(server.Url)], Credentials = new("root", "root") }
+        );
+        await fleet.AddAsync(1);
+        return fleet;
     }
 
     public async Task<string> LimitAsync() =>

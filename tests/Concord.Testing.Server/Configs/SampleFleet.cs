@@ -73,9 +73,11 @@ internal sealed class SampleFleet(string application, Func<int, ConcordClientOpt
                 default
             );
 
+        public Task DrainAsync() => _registration!.DrainAsync();
+
         private ConfigVerdict Judge(SettingsSnapshot snapshot)
         {
-            var mode = snapshot.Settings["mode"];
+            var mode = snapshot.Settings.GetValueOrDefault("mode");
             if (!snapshot.IsProposed)
             {
                 Received.Enqueue(mode);

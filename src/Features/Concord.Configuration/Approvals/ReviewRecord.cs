@@ -30,6 +30,13 @@ internal sealed record ReviewRecord(
     /// </summary>
     public bool HasKeys { get; init; }
 
+    /// <summary>
+    /// Its fingerprints cover only the effects that an approval is about. Otherwise they cover each view that changes,
+    /// as releases up to 0.5 stored them.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsNarrow { get; init; }
+
     /// <summary>The <see cref="Harm.Mark"/> of each harm that its request or a schedule has confirmed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Confirmed { get; init; }

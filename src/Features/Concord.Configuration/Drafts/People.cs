@@ -26,6 +26,26 @@ public static partial class People
         return a.User == b.User && (a.Given == b.Given || a.Given is null || b.Given is null);
     }
 
+    /// <summary>
+    /// True if the author is the user, or is another account that has named the user, as a pipeline does. The default
+    /// name of the command line, such as <c>root@runner</c>, is a login on some host and names no user.
+    /// </summary>
+    internal static bool Names(string author, string user)
+    {
+        if (author == user || AuthorName.Split(author) is not var (given, account))
+        {
+            return author == user;
+        }
+
+        // "ann" and "ann@a.com" are one person, but "ann@a.com" and "ann@b.com" are two.
+        var (named, own) = (Address().Match(given.Trim()), Address().Match(user));
+        return account == user
+            || (Equal("name") && (Equal("domain") || !named.Groups["domain"].Success || !own.Groups["domain"].Success));
+
+        bool Equal(string part) =>
+            named.Groups[part].Value.Equals(own.Groups[part].Value, StringComparison.OrdinalIgnoreCase);
+    }
+
     /// <param name="isSignedIn">While people sign in, a name that stands alone is the name of a user.</param>
     private static (string? Given, string? User) Person(string author, bool isSignedIn) =>
         AuthorName.Split(author) is var (given, user) ? ((string?)Name(given), (string?)user)
@@ -36,4 +56,8 @@ public static partial class People
 
     [GeneratedRegex(@"(?<=\S)@\S+")]
     private static partial Regex Host();
+
+    /// <summary>Matches any text. Users of single sign-on have a prefix, and a mail domain has a dot.</summary>
+    [GeneratedRegex(@"^(oidc:)?(?<name>.*?)(@(?<domain>[^@.]+\.[^@]+))?$", RegexOptions.Singleline)]
+    private static partial Regex Address();
 }

@@ -101,7 +101,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
     public List<string> ApprovedBy(Protection protection) =>
         [.. Approvers.Where(one => protection.Refuses(context.Before, one) is null).Select(NameOf)];
 
-    /// <summary>True for whoever has requested the review or edited one of its drafts.</summary>
+    /// <summary>True for whoever has requested the review or edited a draft of it, also through a pipeline.</summary>
     public bool IsAuthor(Actor actor) =>
         context
             .Change.Documents.Select(static one => one.Draft?.Record)
@@ -110,7 +110,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
             .Concat(review?.Timeline.Take(1).Select(static request => request.Actor.Author) ?? [])
             .Any(author =>
                 actor.User.Length > 0
-                    ? author == actor.User || author.EndsWith($" (as {actor.User})", StringComparison.Ordinal)
+                    ? People.Names(author, actor.User)
                     : People.Name(author) == People.Name(actor.Author)
             );
 

@@ -39,13 +39,15 @@ internal static class ReviewFingerprint
             Add([.. Rearranged(document)]);
         }
 
-        foreach (var view in context.Effects())
+        var effects = review.IsNarrow
+            ? ApprovedEffects.Of(context)
+            : context.Effects().Select(static one => (one.Key.Text, one.Changes));
+        foreach (var (view, all) in effects)
         {
             // A review without keys covers the text, so its fingerprint omits changes of a type or a spelling alone.
-            var changes = view
-                .Changes.Where(one => review.HasKeys || (one.Old, one.OldIsNull) != (one.New, one.NewIsNull))
+            var changes = all.Where(one => review.HasKeys || (one.Old, one.OldIsNull) != (one.New, one.NewIsNull))
                 .ToList();
-            Add(changes.Count > 0 ? ["view", view.Key.Text] : []);
+            Add(changes.Count > 0 ? ["view", view] : []);
             foreach (var change in changes)
             {
                 Add("key", change.Key, change.Old, change.New, $"{change.OldIsNull} {change.NewIsNull}");

@@ -411,6 +411,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         )
         {
             HasKeys = rollbackTo == 0,
+            IsNarrow = store.Has(Feature.NarrowApprovals),
         };
         var view = new ReviewView(state, record, actor, time.GetUtcNow())
         {
