@@ -104,6 +104,22 @@ class Settings(Scenario):
         self.cluster.run(f"rollout status {self.scope} --wait")
         until(lambda: self.listed("restartKeys"), [[]] * COUNT)
 
+    def test_canaries_that_close_their_clients_are_replaced_by_their_successors(self):
+        self.publish(size=1)
+        clients = self.subscribe()
+        until(lambda: [reported is not None for reported in self.listed("reported")], [True] * COUNT)
+        self.put({"size": 2})
+        self.cluster.run(f"rollout start {self.scope} -m test --steps 100 --bake 10m")
+        clients.until("size", 2)
+
+        clients.stop()
+        status = f"rollout status {self.scope}"
+        until(lambda: f"said goodbye (limit {2 * COUNT}), and no successor" in self.cluster.run(status), True)
+
+        self.subscribe().until("size", 2)
+        self.assertIn("is running", self.cluster.run(status))
+        self.cluster.run(f"rollout abort {self.scope}")
+
     def test_a_killed_process_is_listed_as_lost_and_a_closed_one_is_not(self):
         def states():
             listed = json.loads(self.cluster.run(f"config instances {self.scope} -o json"))

@@ -1,5 +1,6 @@
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
+using Concord.Tests.Configs;
 
 namespace Concord.Tests.Regions;
 
@@ -118,6 +119,8 @@ public sealed class RegionCommandTests : IAsyncLifetime
     {
         await PublishAsync("1");
         await RunAsync(1, "policy set orders/prod --strategy canary");
+        await using var fleet = new SampleFleet("orders", _ => TestClients.Options(new Uri(_world.Region(1).Urls[0])));
+        await fleet.AddAsync(1);
 
         Assert.Matches("Region region1 is rolling orders/prod out.*number 2", (await PublishAsync("2")).Out);
         Assert.Contains("v1", (await RunAsync(1, "config get orders/prod")).Out, StringComparison.Ordinal);

@@ -100,23 +100,27 @@ public sealed class RolloutClusterTests
     }
 
     [Fact]
-    public async Task Only_the_first_release_of_a_service_skips_a_required_rollout_at_once()
+    public async Task A_canary_at_a_follower_that_drains_and_says_goodbye_is_replaced()
     {
-        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
-        await cluster.RunAsync(0, "", "config put mail/default mode=old");
-        await cluster.RunAsync(0, "", "config publish mail/default -m defaults");
-        await cluster.RunAsync(0, "", "policy set */prod --strategy canary --gate-timeout 1s");
+        await using var cluster = await RolloutCluster.StartAsync(members: 3, instances: 3);
+        var follower = (await cluster.Servers.LeaderAsync() + 1) % 3;
+        var canary = cluster.Fleet.Instances[follower];
+        var other = cluster.Fleet.Instances[(follower + 1) % 3];
+        await cluster.RollAsync("new", 0, "", $"--steps instance:shop-{follower},1 --bake manual");
+        await cluster.UntilAsync("is waiting", "rollout status 2");
+        await cluster.RunAsync(0, "", "rollout continue 2");
+        await cluster.UntilAsync(@"(?s)is waiting.*\n1% +1 of 3", "rollout status 2");
 
-        foreach (var application in new[] { "shop", "mail", "stock" })
-        {
-            await cluster.RunAsync(0, "", $"config put {application}/prod mode=new");
-            await cluster.RunAsync(0, "", $"rollout start {application}/prod -m new");
-        }
+        await canary.DrainAsync();
+        await cluster.UntilAsync("no canary has a healthy registration", "rollout status 2");
+        await canary.Client.DisposeAsync();
 
-        await cluster.UntilAsync("is completed. These are the first settings", "rollout status stock/prod");
-        await cluster.RunAsync(0, "new", "config get stock/prod");
-        await cluster.UntilAsync("is running.*It completes if none comes for 120 s", "rollout status shop/prod");
-        await cluster.UntilAsync("is running.*It completes if none comes for 120 s", "rollout status mail/prod");
+        await cluster.UntilAsync("(?s)is waiting.*replaced +pass +1 canary said goodbye", "rollout status 2");
+        await cluster.RunAsync(0, "begins its bake time again, because 1 canary said goodbye", "audit list -o json");
+        await cluster.RunAsync(0, "has replaced 1 canary", "audit list -o json");
+        await cluster.RunAsync(0, "", "rollout continue 2");
+        await cluster.RunAsync(0, "is completed", "rollout status 2 --wait");
+        Assert.Equal(["old", "new"], other.Received);
     }
 
     [Fact]

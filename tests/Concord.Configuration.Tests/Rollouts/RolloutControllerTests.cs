@@ -5,7 +5,7 @@ namespace Concord.Tests.Rollouts;
 
 public sealed class RolloutControllerTests
 {
-    private readonly RolloutController _controller = new();
+    private readonly List<Goodbye> _goodbyes = [];
     private readonly List<Subscriber> _fleet =
     [
         .. Enumerable
@@ -14,6 +14,7 @@ public sealed class RolloutControllerTests
     ];
     private readonly List<RegisteredInstance> _registered = [];
     private readonly List<GateReading> _remote = [];
+    private RolloutController _controller = new();
     private Rollout _rollout = null!;
     private CanarySet _canaries;
     private Vacancy? _vacancy;
@@ -255,32 +256,177 @@ public sealed class RolloutControllerTests
     }
 
     [Fact]
-    public void A_first_release_without_instances_completes_at_once()
+    public void A_release_without_a_canary_completes_at_the_second_observation()
     {
         _fleet.Clear();
-        _vacancy = Vacancy.FirstRelease;
+        _vacancy = Vacancy.Nobody;
         Start("50");
-        Assert.Equal(RolloutState.Completed, _rollout.State);
+        Assert.Equal([RolloutState.Running, RolloutState.Completed], [_rollout.State, Run(1)]);
     }
 
     [Fact]
-    public void Another_release_completes_only_after_two_minutes_without_any_sign_of_a_fleet()
+    public void A_fleet_that_returns_gets_its_canaries()
     {
+        List<Subscriber> fleet = [.. _fleet];
         _fleet.Clear();
-        _vacancy = Vacancy.NobodyKnown;
+        _vacancy = Vacancy.Returning;
         Start("50");
-        Assert.Equal(RolloutState.Running, Run(110));
+        Assert.Equal(RolloutState.Running, Run(130));
 
-        Run(1, isComplete: false);
-        Assert.Equal(RolloutState.Running, Run(110));
-        Assert.Equal(RolloutState.Completed, Run(20));
+        _fleet.AddRange(fleet);
+        _vacancy = null;
+        Assert.Equal((RolloutState.Running, 5), (Run(1), _canaries.Count));
+    }
+
+    [Fact]
+    public void A_canary_that_says_goodbye_is_replaced_by_the_newest_instance_and_the_bake_begins_again()
+    {
+        Start("10");
+        Run(15);
+        Leave(_fleet.Single(IsCanary));
+        Connect("newer");
+
+        Run(20);
+        Assert.Equal(("newer", 0), (_fleet.Single(IsCanary).Id, _rollout.Passed));
+        Run(3);
+        Assert.Equal((1, 1, 1), (_rollout.Passed, _rollout.Goodbyes, _rollout.Replacements));
+    }
+
+    [Fact]
+    public void A_step_waits_for_the_successor_of_an_only_instance()
+    {
+        _fleet.RemoveRange(1, 9);
+        Start("100");
+        Leave(_fleet[0]);
+        Assert.Equal(RolloutState.Running, Run(100));
+        Assert.Contains("no successor is connected yet", _rollout.Reason, StringComparison.Ordinal);
+
+        Connect("successor");
+        Assert.Equal(RolloutState.Completed, Run(25));
+    }
+
+    [Theory]
+    [InlineData("10", false, 8, RolloutState.Paused)]
+    [InlineData("50", false, 4, RolloutState.Paused)]
+    [InlineData("10", true, 9, RolloutState.Aborted)]
+    [InlineData("50", true, 5, RolloutState.Aborted)]
+    public void A_release_that_stops_each_canary_spares_the_rest_under_any_leader(
+        string steps,
+        bool hasSuccessors,
+        int spared,
+        RolloutState end
+    )
+    {
+        Start(steps);
+        for (var round = 0; round < 10 && _rollout.IsActive; round++)
+        {
+            foreach (var one in _fleet.FindAll(IsCanary))
+            {
+                Leave(one);
+                if (hasSuccessors)
+                {
+                    Connect($"next-{one.Id}");
+                }
+            }
+
+            _controller = new();
+            Run(5);
+        }
+
+        Assert.Equal((end, spared), (Run(200), _fleet.Count(static one => one.ConnectedUnixMs == 0)));
+    }
+
+    [Fact]
+    public void An_environment_that_has_lost_its_canaries_holds_the_step_until_a_person_resumes_it()
+    {
+        _fleet.Add(new("only", "", "mail", "", Uptake.Applied));
+        Start("100");
+        Leave(_fleet[0]);
+        Leave(_fleet[^1]);
+        Assert.Equal(RolloutState.Paused, Run(200));
+
+        _rollout = Succession.Forgive(_rollout) with { State = RolloutState.Running };
+        Assert.Equal(RolloutState.Completed, Run(25));
+    }
+
+    [Fact]
+    public void A_goodbye_after_a_rejection_is_no_excuse()
+    {
+        Start("10");
+        Leave(_fleet.Single(IsCanary));
+        _goodbyes[0] = _goodbyes[0] with { HasRejected = true };
+        Assert.Equal((RolloutState.Aborted, 0), (Run(20), _rollout.Replacements));
+    }
+
+    [Theory]
+    [InlineData(false, false, RolloutState.Completed)]
+    [InlineData(true, false, RolloutState.Aborted)]
+    [InlineData(false, true, RolloutState.Aborted)]
+    public void A_workload_must_come_back_if_it_stops_for_its_restart_or_just_after_it(
+        bool awaitedRestart,
+        bool stoppedEarly,
+        RolloutState end
+    )
+    {
+        Start("10");
+        _rollout = _rollout with { Plan = _rollout.Plan.WithRestarts() };
+        Leave(_fleet.Single(IsCanary));
+        _goodbyes[0] = _goodbyes[0] with
+        {
+            IsWorkload = true,
+            AwaitedRestart = awaitedRestart,
+            StoppedEarly = stoppedEarly,
+        };
+        Assert.Equal(end, Run(400));
+    }
+
+    [Fact]
+    public void A_workload_of_the_sync_is_still_a_canary_when_it_comes_back()
+    {
+        Start("instance:h0");
+        var workload = _fleet[0];
+        Leave(workload);
+        _goodbyes[0] = _goodbyes[0] with { HasPods = true };
+        Assert.Equal((RolloutState.Running, 0), (Run(10), _rollout.Goodbyes));
+        Assert.Equal((RolloutState.Running, true), (Run(60), IsCanary(workload)));
+
+        _fleet.Add(workload);
+        Run(5);
+        _fleet.Remove(workload);
+        _goodbyes.Clear();
+        Assert.Equal(RolloutState.Aborted, Run(20));
+    }
+
+    [Fact]
+    public void A_goodbye_within_the_tolerance_leaves_the_bake_time_alone()
+    {
+        Start("100", tolerance: 10);
+        Run(15);
+        Leave(_fleet[0]);
+        Assert.Equal(RolloutState.Completed, Run(7));
+    }
+
+    [Fact]
+    public void A_step_that_waits_for_a_person_outlasts_any_number_of_deployments()
+    {
+        Start("10");
+        _rollout = _rollout with { Plan = _rollout.Plan with { Manual = true } };
+        for (var deployment = 0; deployment < 5; deployment++)
+        {
+            Run(30);
+            Assert.True(_rollout.IsWaiting);
+            Leave(_fleet.Single(IsCanary));
+            Connect($"next-{deployment}");
+            Run(2);
+            Assert.False(_rollout.IsWaiting);
+        }
     }
 
     [Fact]
     public void A_fleet_that_is_away_pauses_the_rollout()
     {
         _fleet.Clear();
-        _vacancy = Vacancy.FleetAway;
+        _vacancy = Vacancy.Lost;
         Start("50");
         Assert.Equal(RolloutState.Paused, Run(1_000));
     }
@@ -317,6 +463,14 @@ public sealed class RolloutControllerTests
 
     private bool IsCanary(Subscriber one) => _canaries.Contains(CanarySet.KeyOf(_rollout.Release, one.Id));
 
+    private void Leave(Subscriber one)
+    {
+        _fleet.Remove(one);
+        _goodbyes.Add(new(one.Id, one.Scope));
+    }
+
+    private void Connect(string id) => _fleet.Add(new(id, id, "shop", "", Uptake.Applied) { ConnectedUnixMs = _now });
+
     private void Start(string steps, int tolerance = 0, bool isComplete = true)
     {
         _rollout = new(
@@ -337,7 +491,11 @@ public sealed class RolloutControllerTests
         {
             var next = _controller.Next(
                 _rollout,
-                new(_now, _now, new(2, _canaries, _fleet, _registered), isComplete, _remote) { Vacancy = _vacancy }
+                new(_now, _now, new(2, _canaries, _fleet, _registered, _rollout.Retired), isComplete, _remote)
+                {
+                    Vacancy = _vacancy,
+                    Goodbyes = _goodbyes,
+                }
             );
             (_rollout, _canaries) = (next?.Next ?? _rollout, next?.Canaries ?? _canaries);
         }

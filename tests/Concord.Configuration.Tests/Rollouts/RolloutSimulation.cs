@@ -33,6 +33,9 @@ public enum RolloutBug
     LeaderIgnoresManual,
     ContinueCoversAllSteps,
     WaitingIsNotGuarded,
+    GoodbyeIsACrash,
+    ReplacementKeepsTheBakeTime,
+    EveryInstanceIsNew,
 }
 
 internal sealed class RolloutViolationException(string message) : Exception(message);
@@ -53,7 +56,11 @@ internal sealed class RolloutViolationException(string message) : Exception(mess
 /// <param name="manual">
 /// A person continues each step, through any member. A bad release shows its effect only once a step has waited.
 /// </param>
-internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts, bool pods, bool manual)
+/// <param name="goodbyes">
+/// A deployment replaces each instance once. A bad release makes its canaries say goodbye, and half of those have no
+/// successors.
+/// </param>
+internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts, bool pods, bool manual, bool goodbyes)
     : IAsyncDisposable
 {
     private const int Replicas = 3;
@@ -77,6 +84,9 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
     private bool _isAbortedByHand;
     private int? _firstWaited;
 
+    /// <summary>No member has taken a goodbye, or that member has crashed. It looks like a crash then.</summary>
+    private bool _isGoodbyeLost;
+
     /// <summary>The steps that a person has asked to continue, counted from 0.</summary>
     private readonly HashSet<int> _continued = [];
 
@@ -89,6 +99,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         IsRejected,
         Crashes,
         MakesUnhealthy,
+        SaysGoodbye,
     }
 
     private enum Life
@@ -100,7 +111,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
     }
 
     /// <summary>Half of the releases are good.</summary>
-    private Effect OfRelease => (Effect)Math.Max(0, (seed % 6) - 2);
+    private Effect OfRelease =>
+        !goodbyes ? (Effect)Math.Max(0, (seed % 6) - 2)
+        : seed % 2 == 0 ? Effect.Works
+        : Effect.SaysGoodbye;
 
     /// <exception cref="RolloutViolationException">A check has failed.</exception>
     public async Task RunAsync()
@@ -118,6 +132,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
             Check(_now < SecondsMax, "it does not end");
             _faults.FindAll(fault => fault.Due == _now).ForEach(static fault => fault.Strike());
             _members.ForEach(Replicate);
+            Deploy();
             _instances.ForEach(Supervise);
             _instances.ForEach(Follow);
             _members.ForEach(Lead);
@@ -135,7 +150,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
                 await ReleaseOtherKeyAsync();
             }
 
-            if (restarts && seed % 6 == 0 && _rollout is { IsActive: true, Passed: > 0 } && _random.Next(15) == 0)
+            if (
+                (restarts && seed % 6 == 0 && _rollout is { IsActive: true, Passed: > 0 } && _random.Next(15) == 0)
+                || (OfRelease == Effect.SaysGoodbye && _rollout.State == RolloutState.Paused)
+            )
             {
                 _isAbortedByHand = true;
                 var abort = new Transition(_rollout with { State = RolloutState.Aborted });
@@ -153,8 +171,14 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
 
         Check(OfRelease == Effect.Works || _rollout.State == RolloutState.Aborted, "a bad release is completed");
         Check(
-            OfRelease != Effect.Works || _isAbortedByHand || _rollout.State == RolloutState.Completed,
+            OfRelease != Effect.Works || _isAbortedByHand || _isGoodbyeLost || _rollout.State == RolloutState.Completed,
             "a good release is aborted"
+        );
+        Check(
+            OfRelease != Effect.SaysGoodbye
+                || _instances.Count(static one => one.Process > 0)
+                    <= _rollout.Steps[0].Canaries + _instances.DistinctBy(static one => one.Application).Count(),
+            "a bad release stops too many instances"
         );
         Check(!_instances.Exists(NeedsRestart), "an instance stays on the values of another release");
     }
@@ -168,7 +192,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         await _centre.PublishAsync("shop/default", "shop/prod");
         await _centre.PutAsync("shop/prod", "mode=new");
         string[] steps = _random.Next(2) == 0 ? ["10", "50"] : ["zone:b", "20", "70"];
-        var timeoutSeconds = restarts ? 90 : SecondsMax;
+        var timeoutSeconds = restarts || goodbyes ? 90 : SecondsMax;
         var plan = RolloutPlan.From(
             restarts && seed / 24 % 2 == 0 ? "restart" : "",
             new(steps, BakeSeconds * 1000, pods ? 0 : timeoutSeconds * 1000, 0, "", []) { Manual = manual }
@@ -222,6 +246,8 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
     {
         var member = AnyMember();
         (member.Controller, member.Recovery, member.DownUntil) = (null, null, _now + _random.Next(1, 8));
+        _isGoodbyeLost |= member.Goodbyes.Exists(one => IsChosen(one.Name));
+        member.Goodbyes.Clear();
         _instances.FindAll(one => one.At == member).ForEach(static one => one.At = null);
     }
 
@@ -248,10 +274,41 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         }
     }
 
+    private void Deploy()
+    {
+        if (
+            goodbyes
+            && OfRelease == Effect.Works
+            && _random.Next(3) == 0
+            && _instances.Find(static one => one.Process == 0) is { } next
+        )
+        {
+            SayGoodbye(next);
+        }
+    }
+
+    private void SayGoodbye(Instance one)
+    {
+        _isGoodbyeLost |= one.At is null;
+        one.At?.Goodbyes.Add(new(one.Id, $"{one.Application}/"));
+        End(one);
+    }
+
+    /// <summary>The last known good file has no staged release, so the successor accepts any member.</summary>
+    private void End(Instance one)
+    {
+        (one.Life, one.At, one.Uses, one.HasChange) = (Life.Down, null, null, false);
+        (one.Release, one.Revision, one.ServedFrom) = (0, 0, 0);
+        (one.Process, one.StartedAt) = (one.Process + 1, _now + 1);
+    }
+
+    private bool IsChosen(string name) =>
+        _centre.Store.State().Canaries(Release).Contains(CanarySet.KeyOf(Release, name));
+
     /// <summary>A process takes some seconds to stop, to be started again, and to become ready.</summary>
     private void Supervise(Instance one)
     {
-        if (one.Life == Life.Running || _random.Next(2) == 0)
+        if (one.Life == Life.Running || (goodbyes && one.HasCrashed) || _random.Next(2) == 0)
         {
             return;
         }
@@ -262,10 +319,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
             || (one.Life == Life.Starting && Shows(one, Effect.IsRejected) && !one.HasChange)
         )
         {
-            // The last known good file has no staged release, so the successor accepts any member.
-            (one.Life, one.At, one.Uses, one.HasChange) = (Life.Down, null, null, false);
-            (one.Release, one.Revision, one.ServedFrom) = (0, 0, 0);
-            one.Process++;
+            End(one);
         }
         else if (one.Life == Life.Down || (one.Uses is not null && !Shows(one, Effect.IsRejected)))
         {
@@ -372,6 +426,12 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         {
             (instance.HasCrashed, instance.At) = (true, null);
         }
+
+        if (Shows(instance, Effect.SaysGoodbye))
+        {
+            SayGoodbye(instance);
+            instance.HasCrashed = seed % 4 == 1;
+        }
     }
 
     private void Lead(Member leader)
@@ -395,7 +455,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         var (isNew, seen) = (leader.Controller is null, Observe(leader));
         var transition = (leader.Controller ??= new()).Next(stored, seen);
         Restart(leader, leader.Controller.Restarts);
-        if (transition?.Canaries is { } canaries)
+        if (transition?.Canaries is { } canaries && transition.Next.Departures is null)
         {
             CheckShares(stored, seen.Fleet, canaries);
         }
@@ -411,6 +471,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
             RolloutBug.LeaderIgnoresManual when transition is { Next.IsWaiting: true } => new(
                 RolloutController.Pass(stored)
             ),
+            RolloutBug.ReplacementKeepsTheBakeTime when transition?.Canaries is not null => transition with
+            {
+                Next = transition.Next with { BakedMs = stored.BakedMs },
+            },
             RolloutBug.WaitingIsNotGuarded when stored.IsWaiting => null,
             RolloutBug.DrawsCanariesAgain when transition?.Canaries is not null => transition with
             {
@@ -494,6 +558,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
             )
             {
                 Workload = (one.At ?? leader).State.Rollout(Release)!.Plan.Restarts ? one.Workload : null,
+                ConnectedUnixMs = bug == RolloutBug.EveryInstanceIsNew ? long.MaxValue : 1000L * one.StartedAt,
                 Pods = pods ? PodsOf(one) : null,
                 PodsRelease = bug == RolloutBug.FlappingIsProgress ? _now : 0,
                 NeedsRestart = NeedsRestart(one) && one.Life != Life.Starting && bug != RolloutBug.RestartIsNotAwaited,
@@ -511,7 +576,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         );
         var fleet = new Fleet(Release, leader.State.Canaries(Release), [.. subscribers], [.. registered]);
         var clock = leader.ClockOffsetMs + (1000L * _now);
-        return new(clock, clock, fleet, answering.Count == _members.Count, []);
+        return new(clock, goodbyes ? 1000L * _now : clock, fleet, answering.Count == _members.Count, [])
+        {
+            Goodbyes = bug == RolloutBug.GoodbyeIsACrash ? [] : [.. answering.SelectMany(static one => one.Goodbyes)],
+        };
     }
 
     private static string PodName(Instance one) => $"{one.Host}-{(one.HasChange ? "new" : "old")}";
@@ -559,7 +627,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
             "a reader has wrong settings"
         );
         var hasBegun = _rollout.Steps.Count > before.Steps.Count || (restarts && !_rollout.IsActive);
-        _stepBegan = hasBegun ? _now : _stepBegan;
+        _stepBegan = hasBegun || _rollout.Replacements > before.Replacements ? _now : _stepBegan;
         if (hasBegun || _rollout.IsWaiting != before.IsWaiting)
         {
             _faults.AddRange(
@@ -596,6 +664,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         public long ClockOffsetMs => clockOffsetMs;
         public RolloutController? Controller { get; set; }
         public RestartRecovery? Recovery { get; set; }
+        public List<Goodbye> Goodbyes { get; } = [];
         public int LeadsUntil { get; set; }
         public int DownUntil { get; set; }
         public int CutOffUntil { get; set; }
@@ -608,6 +677,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         public string Id => Process == 0 ? host : $"{host}-{Process}";
         public string Workload => $"shop/prod/{host}";
         public int Process { get; set; }
+        public int StartedAt { get; set; }
         public Life Life { get; set; } = Life.Running;
         public bool WasCanary { get; set; }
 

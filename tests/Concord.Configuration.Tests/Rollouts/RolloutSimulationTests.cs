@@ -35,6 +35,14 @@ public sealed class RolloutSimulationTests
     [LongTest("it runs many seeds")]
     public Task Steps_wait_for_a_person_in_a_thousand_rollouts() => RunAsync(1_000, RolloutBug.None, manual: true);
 
+    [Fact]
+    public Task Canaries_say_goodbye_under_the_same_faults() => RunAsync(60, RolloutBug.None, goodbyes: true);
+
+    [Fact]
+    [SystemTest]
+    [LongTest("it runs many seeds")]
+    public Task Canaries_say_goodbye_in_a_thousand_rollouts() => RunAsync(1_000, RolloutBug.None, goodbyes: true);
+
     [Theory]
     [InlineData(RolloutBug.WritesWithoutComparing, "a step runs twice")]
     [InlineData(RolloutBug.NewLeaderEndsTheStep, "a step is cut short")]
@@ -56,16 +64,20 @@ public sealed class RolloutSimulationTests
     [InlineData(RolloutBug.LeaderIgnoresManual, "a step ends without a person", false, false, true)]
     [InlineData(RolloutBug.ContinueCoversAllSteps, "a step ends without a person", false, false, true)]
     [InlineData(RolloutBug.WaitingIsNotGuarded, "a bad release keeps waiting", false, false, true)]
+    [InlineData(RolloutBug.GoodbyeIsACrash, "a good release is aborted", false, false, false, true)]
+    [InlineData(RolloutBug.ReplacementKeepsTheBakeTime, "a step is cut short", false, false, false, true)]
+    [InlineData(RolloutBug.EveryInstanceIsNew, "stops too many instances", false, false, false, true)]
     public async Task A_deliberate_bug_is_found(
         RolloutBug bug,
         string violation,
         bool restarts = false,
         bool pods = false,
-        bool manual = false
+        bool manual = false,
+        bool goodbyes = false
     )
     {
         var found = await Assert.ThrowsAsync<RolloutViolationException>(() =>
-            RunAsync(200, bug, restarts, pods, manual)
+            RunAsync(200, bug, restarts, pods, manual, goodbyes)
         );
         Assert.Contains(violation, found.Message, StringComparison.Ordinal);
     }
@@ -75,12 +87,13 @@ public sealed class RolloutSimulationTests
         RolloutBug bug,
         bool restarts = false,
         bool pods = false,
-        bool manual = false
+        bool manual = false,
+        bool goodbyes = false
     )
     {
         for (var seed = 0; seed < seeds; seed++)
         {
-            await using var simulation = new RolloutSimulation(seed, bug, restarts, pods, manual);
+            await using var simulation = new RolloutSimulation(seed, bug, restarts, pods, manual, goodbyes);
             await simulation.RunAsync();
         }
     }

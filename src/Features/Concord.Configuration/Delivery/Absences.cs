@@ -16,6 +16,9 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
     /// <summary>A service that cannot start with its settings has ended within this time.</summary>
     private const long EarlyStopMs = 30_000;
 
+    /// <summary>Marks the end of a client that cannot say goodbye. Only a rollout waits for it.</summary>
+    public const Presence Unmissed = Presence.Connected;
+
     private static readonly TimeSpan ListedFor = TimeSpan.FromMinutes(10);
 
     private readonly RecentSubscribers<ConnectedInstance> _entries = new(time, _ => news.Tell());
@@ -31,12 +34,40 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
             group one by one.Key into same
             where !back.Contains(same.Key)
             let last = same.MaxBy(static one => one.Status.LastContactUnixMs)!
-            where last.Status.Presence != Presence.Left
+            where last.Status.Presence is Presence.Lost or Presence.Refused
             // A member that has only refused the instance does not know what it has.
             select last.Status.AppliedRelease > 0
                 ? last
                 : last.With(last.Status with { AppliedRelease = same.Max(static one => one.Status.AppliedRelease) });
     }
+
+    /// <summary>The instances that have ended and are not missed, each with what it had reported before.</summary>
+    /// <param name="others">The instances that are connected, lost or refused.</param>
+    public static IEnumerable<ConnectedInstance> Stopped(List<ConnectedInstance> absent, List<ConnectedInstance> others)
+    {
+        var staying = others.Select(static one => one.Key).ToHashSet();
+        return from one in absent
+            group one by one.Key into same
+            let last = same.MaxBy(static one => one.Status.LastContactUnixMs)!.Status
+            where last.Presence is Presence.Left or Unmissed && !staying.Contains(same.Key)
+            // A member that has only taken the goodbye knows nothing else of the instance.
+            let known = same.MaxBy(static one => (one.Status.ReportedUnixMs, one.Status.AppliedRelease))!
+            select new ConnectedInstance(
+                known.Status with
+                {
+                    Presence = last.Presence,
+                    LastContactUnixMs = last.LastContactUnixMs - (last.Presence == Presence.Left ? GoodbyeLeadMs : 0),
+                },
+                known.Labels,
+                same.Min(static one => one.ConnectedUnixMs),
+                known.Number,
+                known.Server
+            );
+    }
+
+    /// <summary>True if a lost or <see cref="Stopped"/> instance has ended just after its start.</summary>
+    public static bool WasBrief(ConnectedInstance one) =>
+        one.Status.LastContactUnixMs - one.ConnectedUnixMs < EarlyStopMs;
 
     /// <summary>
     /// The instances that have said goodbye just after their start, and have no successor on their host. A service
@@ -114,11 +145,13 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
         var one = ConnectedInstance.Of(subscription, store.MemberName(), null);
         var status = one.Status;
         var wasAwaited = subscription.IsSilent && status.AppliedRelease != status.DueRelease;
-        if (subscription.Report is not null || subscription.IsRefused || wasAwaited)
+        var isMissed = subscription.Report is not null || subscription.IsRefused || wasAwaited;
+        if (isMissed || subscription.IsSilent)
         {
             Keep(
                 one,
                 reason is null ? Presence.Left
+                    : !isMissed ? Unmissed
                     : subscription.IsRefused ? Presence.Refused
                     : Presence.Lost,
                 subscription.Refusal ?? reason ?? "",

@@ -39,6 +39,7 @@ public sealed class ConfigHub : IDisposable
     public ConfigHub(ConfigStore store, TimeProvider time)
     {
         _time = time;
+        StartedUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         Resolver = new(new(store.Admission.Budget(MemoryPool.ConfigViews).Open("")));
         Keys = new(store, Pushes.News);
         Questions = new(this, store, time);
@@ -83,6 +84,8 @@ public sealed class ConfigHub : IDisposable
     public KeyReports Keys { get; }
 
     public QuestionExchange Questions { get; }
+
+    internal long StartedUnixMs { get; }
 
     internal ViewResolver Resolver { get; }
 

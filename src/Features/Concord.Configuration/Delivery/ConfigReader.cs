@@ -306,8 +306,15 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
     public void SayGoodbye(ViewKey view, InstanceIdentity instance)
     {
         store.State().Rights.RequireSomeView(view.Application, view.Environment);
+        var key = new SubscriberKey(store.User, instance.Id, view);
+        if (hub.Polls.Find(key) is { } polled)
+        {
+            // Only its last poll knows what the instance has applied or rejected.
+            hub.Absent.Ended(polled, reason: null);
+        }
+
         hub.Absent.Left(store.User, new(view, instance));
-        hub.Polls.Drop(new(store.User, instance.Id, view));
+        hub.Polls.Drop(key);
     }
 
     /// <summary>Reads from a state that the caller has chosen, such as that of a transaction.</summary>

@@ -52,6 +52,7 @@ public sealed record ConnectedInstance(
             Usage = Status.Usage,
             Parts = Status.Parts,
             IsRefused = Status.Presence == Presence.Refused,
+            OnlyReads = Status is { PolledUntilUnixMs: > 0, LastContactUnixMs: 0 },
 
             // A service that has not reported is still starting, and may not know its validators yet.
             Respondent =

@@ -58,6 +58,9 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         public IReadOnlyList<long> FixedReleases { get; init; } = [];
 
         public IReadOnlyList<ConnectedInstance> Absent { get; init; } = [];
+
+        /// <summary>The latest start of one of these members.</summary>
+        public long StartedUnixMs { get; init; }
     }
 
     /// <summary>What this member answers to the others.</summary>
@@ -70,12 +73,15 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
             .Concat(hub.Reads.All());
         var usages = new OrderedDictionary<ByteString, int>(ReferenceEqualityComparer.Instance);
         var usageBytes = 0L;
+        var isUnmissed = hub.Absent.All().ToLookup(static one => one.Status.Presence == Absences.Unmissed);
         return new ListInstancesResponse
         {
             Entries = { Fitting(own) },
-            Absent = { Fitting(hub.Absent.All()) },
+            Absent = { Fitting(isUnmissed[false]) },
+            Unmissed = { Fitting(isUnmissed[true]) },
             FixedReleases = { hub.FixedReleases() },
             Usages = { usages.Keys },
+            StartedUnixMs = hub.StartedUnixMs,
         }.ToByteArray();
 
         IEnumerable<ListInstancesResponse.Types.Entry> Fitting(IEnumerable<ConnectedInstance> instances) =>
@@ -192,6 +198,18 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         bool IsWanted(ConnectedInstance one) => isWanted(one.Status.View, one.Status.Imports);
     }
 
+    /// <summary>The instances that are lost or refused, or have stopped, as of the last answers.</summary>
+    internal List<ConnectedInstance> Gone(Func<ViewKey, bool> isWanted)
+    {
+        var known = WithAbsent((view, _) => isWanted(view)).All;
+        var absent = hub.Absent.All().Concat(_last!.Absent).Where(one => isWanted(one.Status.View));
+        return
+        [
+            .. known.Where(static one => one.Status.Presence != Presence.Connected),
+            .. Absences.Stopped([.. absent], known),
+        ];
+    }
+
     /// <inheritdoc cref="Absences.StoppedEarly"/>
     internal IEnumerable<ConnectedInstance> StoppedEarly(IEnumerable<ConnectedInstance> known) =>
         Absences.StoppedEarly([.. hub.Absent.All(), .. _last!.Absent], [.. known]);
@@ -202,16 +220,28 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     public async Task<InstanceCensus> TakeCensusAsync()
     {
         // An instance that has just connected must count. Only the answers of a large fleet cost enough to be reused.
-        var silent = (await OthersAsync(_last is { Instances.Count: > LargeFleet } ? IsFresh : TimeSpan.Zero)).Silent;
+        var others = await OthersAsync(_last is { Instances.Count: > LargeFleet } ? IsFresh : TimeSpan.Zero);
         return new(
             isWanted =>
                 Processes.Counted(
                     WithAbsent((view, _) => isWanted(view))
                         .All.Where(static one => one.Status.Presence is Presence.Connected or Presence.Refused)
                 ),
-            silent
+            others.Silent
         )
         {
+            Gone = isWanted =>
+                from one in Gone(isWanted)
+                where one.Status.AppliedRelease > 0
+                select one.Counted(one.Status.Instance.Id) with
+                {
+                    End = new(
+                        one.Status.Presence is Presence.Lost or Presence.Refused,
+                        one.Status.LastContactUnixMs,
+                        Absences.WasBrief(one)
+                    ),
+                },
+            StartedUnixMs = Math.Max(hub.StartedUnixMs, others.StartedUnixMs),
             WhenDelivered = revision =>
                 hub.ConnectionCount > LargeFleet ? hub.WhenSentAsync(revision, TimeLimit) : Task.CompletedTask,
         };
@@ -257,6 +287,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         var instances = new List<ConnectedInstance>();
         var releases = new List<long>();
         var absent = new List<ConnectedInstance>();
+        var started = 0L;
         foreach (var (member, bytes) in told)
         {
             mark.Add(member);
@@ -266,7 +297,8 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
                 answer.Entries.Select(one => Messages.Instance(one, answer.Usages.ElementAtOrDefault(one.Usage - 1)))
             );
             releases.AddRange(answer.FixedReleases);
-            absent.AddRange(answer.Absent.Select(static one => Messages.Instance(one)));
+            started = Math.Max(started, answer.StartedUnixMs);
+            absent.AddRange(answer.Absent.Concat(answer.Unmissed).Select(static one => Messages.Instance(one)));
         }
 
         return _last = new(
@@ -277,6 +309,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         {
             FixedReleases = releases,
             Absent = absent,
+            StartedUnixMs = started,
         };
     }
 

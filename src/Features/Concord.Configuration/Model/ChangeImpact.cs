@@ -32,6 +32,10 @@ public sealed record ChangeImpact
     [JsonIgnore]
     public Tally SoleWorkloads { get; init; } = Tally.None;
 
+    /// <summary>Set if a required rollout would find no canary. The API has it only in the lines.</summary>
+    [JsonIgnore]
+    public Vacancy? Vacancy { get; init; }
+
     public Tally FlagsOn { get; init; } = Tally.None;
 
     public IReadOnlyList<KilledFlag> KilledFlags { get; init; } = [];

@@ -58,6 +58,23 @@ public sealed record Rollout(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Continued { get; init; }
 
+    /// <summary>The canaries that have said goodbye, in all steps.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Goodbyes { get; init; }
+
+    /// <summary>The instances that have taken their places.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Replacements { get; init; }
+
+    /// <summary>The environments that have lost a canary to a goodbye in the present step. Null if none has.</summary>
+    public IReadOnlyList<Departure>? Departures { get; init; }
+
+    /// <summary>
+    /// The keys of workloads that have said goodbye. Nobody misses them, but they stay in the <see cref="CanarySet"/>:
+    /// a workload may come back under its name, and must not return to the stable release then.
+    /// </summary>
+    public IReadOnlyList<ulong>? Retired { get; init; }
+
     public InstanceCounts Instances { get; init; } = new(0, 0, 0, 0, 0);
 
     public IReadOnlyList<GateReading> Gates { get; init; } = [];
@@ -116,6 +133,12 @@ public sealed record Rollout(
 /// <param name="Canaries">Those of earlier steps included.</param>
 /// <param name="Fleet">The connected instances whose settings the release changes.</param>
 public sealed record BegunStep(long StartedUnixMs, int Canaries, int Fleet);
+
+/// <param name="Environment">APP/ENV.</param>
+/// <param name="Canaries">How many it had before the goodbyes.</param>
+/// <param name="Goodbyes">Since the step began, or a person resumed it.</param>
+/// <param name="HasBorrowed">An instance that is older than the step has replaced a canary in that time.</param>
+public sealed record Departure(string Environment, int Canaries, int Goodbyes = 0, bool HasBorrowed = false);
 
 /// <summary>The canaries by what they did, and the instances that are still on the stable release.</summary>
 public sealed record InstanceCounts(int Applied, int Pending, int Rejected, int Disconnected, int Stable)

@@ -47,6 +47,9 @@ public sealed record RolloutPlan(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Manual { get; init; }
 
+    /// <summary>A fleet that is being deployed, or whose servers have restarted, is back within this time.</summary>
+    internal long ReturnMs => Math.Max(2 * Minute, TimeoutMs);
+
     /// <summary>What the request has named, so that a policy can give the rest. It is not stored.</summary>
     internal (string Strategy, RolloutSettings Settings)? Asked { get; init; }
 

@@ -134,7 +134,7 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
 
     internal List<(Harm Harm, ImpactLine Line)> HarmsOfDocuments => field ??= DocumentHarms.Of(this);
 
-    internal FollowedViews Followed => _followed ??= new(this);
+    internal FollowedViews Followed => _followed ??= new(this, Census?.Of);
 
     /// <summary>An affected view has secrets.</summary>
     internal bool ReachesSecrets { get; set; }

@@ -283,7 +283,11 @@ public sealed class ConfigRollouts(
             },
             (RolloutCommand.Continue, RolloutState.Running) when rollout.Continued > rollout.Passed => rollout,
             (RolloutCommand.Continue, _) => throw NotWaiting(rollout),
-            (RolloutCommand.Resume, _) => rollout with { State = RolloutState.Running, Reason = $"Resumed {by}" },
+            (RolloutCommand.Resume, _) => Succession.Forgive(rollout) with
+            {
+                State = RolloutState.Running,
+                Reason = $"Resumed {by}",
+            },
             (RolloutCommand.Abort, _) => rollout with { State = RolloutState.Aborted, Reason = $"Aborted {by}" },
             (RolloutCommand.Complete, _) => rollout with { State = RolloutState.Completed, Reason = $"Promoted {by}" },
             (RolloutCommand.Promote, _) => RolloutController.Pass(rollout) with

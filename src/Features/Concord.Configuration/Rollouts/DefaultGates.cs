@@ -69,7 +69,7 @@ internal static class DefaultGates
             value > limit ? beyond : GateVerdict.Pass,
             value,
             limit,
-            $"{value} of {fleet.Chosen.Count} {(fleet.Chosen.Count == 1 ? "canary" : "canaries")} {did} (limit {limit})"
+            $"{value} of {fleet.Size} {(fleet.Size == 1 ? "canary" : "canaries")} {did} (limit {limit})"
         );
 
     private static GateReading Rejections(string name, Fleet fleet, IEnumerable<Subscriber> canaries, string did) =>

@@ -60,6 +60,13 @@ internal sealed record Subscriber(string Id, string Host, string Application, st
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long PodsRelease { get; init; }
 
+    /// <summary>When it connected to its member. 0 if that member does not say.</summary>
+    public long ConnectedUnixMs { get; init; }
+
+    /// <summary>APP/ENV.</summary>
+    [JsonIgnore]
+    public string Scope => $"{Application}/{Environment}";
+
     /// <summary>Its host, and the names and addresses of its pods.</summary>
     [JsonIgnore]
     public IEnumerable<string> Hosts => Pods?.Hosts.Prepend(Host) ?? [Host];
@@ -97,7 +104,8 @@ internal sealed class Fleet
         long release,
         CanarySet chosen,
         IReadOnlyList<Subscriber> subscribers,
-        IReadOnlyList<RegisteredInstance> registered
+        IReadOnlyList<RegisteredInstance> registered,
+        IReadOnlyList<ulong>? retired = null
     )
     {
         (_release, Chosen, Subscribers, Registered) = (release, chosen, subscribers, registered);
@@ -107,11 +115,13 @@ internal sealed class Fleet
         Processes = subscribers.ToLookup(static one => one.Name);
         var isChosen = Processes.Select(static same => same.MaxBy(Lag)!).ToLookup(one => chosen.Contains(KeyOf(one)));
         (Canaries, Rest) = ([.. isChosen[true]], [.. isChosen[false]]);
+        Retired = retired ?? [];
+        Away = [.. Retired.Except(Canaries.Select(KeyOf))];
         var applied = Canaries.Count(static one => one.Uptake == Uptake.Applied);
         var rejected = Canaries.Count(static one => one.Uptake == Uptake.Rejected);
         var delivered = Canaries.Count(static one => one.Uptake == Uptake.Delivered);
         var pending = Canaries.Count - applied - rejected - delivered;
-        Counts = new(applied, pending, rejected, chosen.Count - Canaries.Count, Rest.Count)
+        Counts = new(applied, pending, rejected, Size - Canaries.Count, Rest.Count)
         {
             Delivered = delivered,
             RestartPending = Canaries.Count(static one => one is { Uptake: Uptake.Applied, NeedsRestart: true }),
@@ -121,6 +131,15 @@ internal sealed class Fleet
     }
 
     public CanarySet Chosen { get; }
+
+    /// <inheritdoc cref="Rollout.Retired"/>
+    public IReadOnlyList<ulong> Retired { get; }
+
+    /// <summary>The retired workloads that have not come back.</summary>
+    public IReadOnlyList<ulong> Away { get; }
+
+    /// <summary>The number of canaries that should be connected.</summary>
+    public int Size => Chosen.Count - Away.Count;
 
     public IReadOnlyList<Subscriber> Subscribers { get; }
 
@@ -204,7 +223,7 @@ internal sealed class Fleet
 
     private ulong ProcessKeyOf(Subscriber one) => CanarySet.KeyOf(_release, one.Id);
 
-    private bool Matches(RolloutStep step, Subscriber one) =>
+    public bool Matches(RolloutStep step, Subscriber one) =>
         step switch
         {
             RolloutStep.Labelled labelled => Labels.Parse(one.Labels, "labels").Match(labelled.Selector),

@@ -227,6 +227,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             IsPaced = instance.ProgramRestarts == Protocol.V1.ProgramRestarts.Paced,
             IsWatched = one.IsWatched && (uptake == Uptake.Applied || (isOnLater && later is null)),
             Later = later,
+            ConnectedUnixMs = one.ConnectedUnixMs,
             Workload = workload,
             RestartMode = one.RestartMode,
             Rejection = reason is null ? null : new(instance.Id, reason, SourcesOf(view.Layers)),
@@ -266,6 +267,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
         [
             .. found
                 .OrderByDescending(static one => (one.Uptake, one.Later, one.NeedsRestart, one.RestartMode))
+                .ThenBy(static one => one.Application, StringComparer.Ordinal)
                 .DistinctBy(static one => (one.Id, one.Workload))
                 .Select(one =>
                     one.Rejection is null || ++reasons <= Finding.KeptMax ? one : one with { Rejection = null }

@@ -39,7 +39,7 @@ internal sealed class RestartGate
             one is { Uptake: Uptake.Applied or Uptake.Delivered, NeedsRestart: false }
         );
         var waiting = present.FindAll(static one => one.NeedsRestart);
-        var (away, hasAdvanced) = (fleet.Chosen.Count - present.Count, ready.Count > _mostReady);
+        var (away, hasAdvanced) = (fleet.Size - present.Count, ready.Count > _mostReady);
         _mostReady = Math.Max(_mostReady, ready.Count);
         _away.Observe(away > tolerated && seen.IsComplete && !hasAdvanced, seen.NowMs);
         waiting.ForEach(one => _running.Remove(one.Name));

@@ -33,7 +33,7 @@ public static class RestoredWork
     /// <summary>Turns a step forward into a pause. A failed gate still aborts.</summary>
     internal static Transition Hold(ConfigState state, Rollout rollout, Transition transition) =>
         (
-            transition.Canaries is not null
+            (transition.Canaries is not null && transition.Next.Goodbyes == rollout.Goodbyes)
             || transition.Next.Passed > rollout.Passed
             || transition.Next.State == RolloutState.Completed
         ) && Unconfirmed(state, rollout.Release) is not null

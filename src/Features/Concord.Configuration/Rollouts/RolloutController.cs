@@ -1,4 +1,5 @@
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases.Impacts;
 
 namespace Concord.Configuration.Rollouts;
 
@@ -19,19 +20,9 @@ internal sealed record Observation(
 
     /// <summary>Set only while a required rollout has found no instance that could be its canary.</summary>
     public Vacancy? Vacancy { get; init; }
-}
 
-/// <summary>Why a rollout may have found no instance.</summary>
-internal enum Vacancy
-{
-    /// <summary>Its environments have no settings yet, so a service that needs them cannot have started.</summary>
-    FirstRelease,
-
-    /// <summary>Nobody misses an instance.</summary>
-    NobodyKnown,
-
-    /// <summary>Instances were lost or refused, and may come back.</summary>
-    FleetAway,
+    /// <summary>The recent ones, of canaries and of others. Set only while a canary is missing.</summary>
+    public IReadOnlyList<Goodbye> Goodbyes { get; init; } = [];
 }
 
 /// <summary>The next record. It must be written only if the one that it was made from is still stored.</summary>
@@ -50,9 +41,6 @@ internal sealed class RolloutController
     /// <summary>A step waits this long for a silent member. It may only be a moment behind the leader.</summary>
     private const long CensusMs = 3_000;
 
-    /// <summary>A fleet that is being deployed, or whose servers have restarted, is back within this time.</summary>
-    private const long FleetReturnMs = 120_000;
-
     /// <summary>A pod that stops may turn critical before the sync has reported that it is terminating.</summary>
     private const long PodNoticeMs = 10_000;
 
@@ -66,7 +54,7 @@ internal sealed class RolloutController
     private Fleet? _matched;
     private IReadOnlyList<RegisteredInstance> _watched = [];
     private int _unregistered;
-    private (int Begun, int Passed, RolloutState State) _phase;
+    private (int Begun, int Passed, RolloutState State, int Renewals) _phase;
     private Streak _passing;
     private Streak _blocked;
     private Streak _pending;
@@ -74,6 +62,7 @@ internal sealed class RolloutController
     private Streak _incomplete;
     private Streak _unhealthy;
     private Streak _vacant;
+    private Streak _leaving;
     private long _bakedMs;
     private int _fewestPending;
 
@@ -101,10 +90,11 @@ internal sealed class RolloutController
     /// <returns>Null if there is nothing to write.</returns>
     public Transition? Next(Rollout stored, Observation seen)
     {
-        if (_phase != (stored.Steps.Count, stored.Passed, stored.State))
+        var phase = (stored.Steps.Count, stored.Passed, stored.State, stored.Goodbyes + stored.Replacements);
+        if (_phase != phase)
         {
-            _phase = (stored.Steps.Count, stored.Passed, stored.State);
-            _passing = _blocked = _pending = _disconnected = _incomplete = _vacant = default;
+            _phase = phase;
+            _passing = _blocked = _pending = _disconnected = _incomplete = _vacant = _leaving = default;
             _bakedMs = stored.BakedMs;
             _fewestPending = int.MaxValue;
         }
@@ -115,8 +105,13 @@ internal sealed class RolloutController
             return turn;
         }
 
-        var counted = stored with { Instances = Count(stored.Instances, seen.Fleet.Counts) };
-        var next = Decide(counted with { Gates = [.. Measure(counted, seen)] }, seen);
+        var counted = stored with
+        {
+            Instances = Count(stored.Instances, seen.Fleet.Counts),
+            Retired = seen.Fleet.Away is [_, ..] away ? away : null,
+        };
+        var excused = Succession.Excused(stored, seen);
+        var next = Decide(counted with { Gates = [.. Measure(counted, seen, excused.Count)] }, seen, excused);
         Restarts = next.Next is { Plan.Restarts: true, State: RolloutState.Running }
             ? _pacer.Choose(seen.Fleet, Uptake.Applied)
             : [];
@@ -151,7 +146,7 @@ internal sealed class RolloutController
                         .. rollout.Steps.SkipLast(1),
                         rollout.Steps[^1] with
                         {
-                            Canaries = workloads.Count,
+                            Canaries = workloads.Count - fleet.Away.Count,
                             Fleet = fleet.Processes.Count,
                         },
                     ],
@@ -171,16 +166,18 @@ internal sealed class RolloutController
             }
             : seen;
 
-    private IEnumerable<GateReading> Measure(Rollout rollout, Observation seen)
+    private static int Tolerated(Rollout rollout, Fleet fleet) => fleet.Size * rollout.Plan.TolerancePercent / 100;
+
+    private IEnumerable<GateReading> Measure(Rollout rollout, Observation seen, int excused)
     {
         var (fleet, plan) = (seen.Fleet, rollout.Plan);
         MatchRegistrations(fleet);
-        if (fleet.Chosen.Count == 0)
+        if (fleet.Size == 0 && rollout.Departures is null)
         {
             yield break;
         }
 
-        var tolerated = fleet.Chosen.Count * plan.TolerancePercent / 100;
+        var tolerated = Tolerated(rollout, fleet);
         var restarts = plan.Restarts ? _restarted.Measure(rollout, seen, tolerated) : null;
         if (restarts is not null)
         {
@@ -205,7 +202,7 @@ internal sealed class RolloutController
         _fewestPending = Math.Min(_fewestPending, fleet.Counts.Pending);
 
         // A canary that is missing while a member is silent may be connected to that member.
-        _disconnected.Observe(fleet.Counts.Disconnected > tolerated && seen.IsComplete, seen.NowMs);
+        _disconnected.Observe(fleet.Counts.Disconnected - excused > tolerated && seen.IsComplete, seen.NowMs);
         _pending.Observe(fleet.Counts.Pending > 0, seen.NowMs);
         if (DefaultGates.Authorized(fleet) is { Verdict: GateVerdict.Fail } lockedOut)
         {
@@ -213,6 +210,11 @@ internal sealed class RolloutController
         }
 
         yield return DefaultGates.Accepted(fleet);
+        if (rollout.Departures is { } departures)
+        {
+            yield return Succession.Measure(departures, fleet);
+        }
+
         if (restarts is not null)
         {
             yield return restarts.Gate;
@@ -269,7 +271,7 @@ internal sealed class RolloutController
         }
     }
 
-    private Transition Decide(Rollout rollout, Observation seen)
+    private Transition Decide(Rollout rollout, Observation seen, List<Goodbye> excused)
     {
         if (rollout.Gates.FirstOrDefault(static gate => gate.Verdict == GateVerdict.Fail) is { } failed)
         {
@@ -277,9 +279,17 @@ internal sealed class RolloutController
             return new(rollout with { State = RolloutState.Aborted, Reason = reason });
         }
 
+        // Goodbyes within the tolerance leave the bake time alone. A large fleet always has some.
+        _leaving.Observe(excused.Count > 0, seen.NowMs);
+        var gone = excused.FindAll(one => !one.MayReturn || _leaving.Ms >= ReconnectMs);
+        if (gone.Count > 0 && seen.Fleet.Counts.Disconnected > Tolerated(rollout, seen.Fleet))
+        {
+            return Succession.Release(rollout, seen.Fleet, gone);
+        }
+
         return rollout.State == RolloutState.Paused ? new(rollout)
             : rollout.Passed == rollout.Steps.Count ? BeginStep(rollout, seen)
-            : new(Bake(rollout, seen));
+            : Succession.Refill(rollout, seen.Fleet) ?? new(Bake(rollout, seen));
     }
 
     private Transition BeginStep(Rollout rollout, Observation seen)
@@ -294,22 +304,16 @@ internal sealed class RolloutController
             );
         }
 
-        var isVacant = seen is { Vacancy: Vacancy.NobodyKnown, IsComplete: true };
-        _vacant.Observe(isVacant, seen.NowMs);
+        _vacant.Observe(seen.Vacancy == Vacancy.Nobody, seen.NowMs);
         _incomplete.Observe(!seen.IsComplete, seen.NowMs);
         if (!seen.IsComplete && _incomplete.Ms < CensusMs)
         {
             return new(rollout);
         }
 
-        if (seen.Vacancy == Vacancy.FirstRelease)
+        if (seen.Vacancy is { } vacancy)
         {
-            return new(WithoutCanary(rollout, "These are the first settings, and no instance runs yet."));
-        }
-
-        if (isVacant)
-        {
-            return new(AwaitFleet(rollout));
+            return new(WithoutCanary(rollout, seen, vacancy));
         }
 
         var step = rollout.Plan.Steps[rollout.Passed];
@@ -321,36 +325,35 @@ internal sealed class RolloutController
             var reason =
                 $"No connected instance whose settings change matches the step {step}. "
                 + "If 'concord config instances' lacks a service, check its endpoints and credentials.";
-            return new(Wait(rollout, seen, reason));
+            return new(Wait(rollout, seen, reason, rollout.Plan.TimeoutMs));
         }
 
         var (counts, added) = (rollout.Instances, canaries.Count - seen.Fleet.Chosen.Count);
         var begun = rollout with
         {
-            Steps = [.. rollout.Steps, new(seen.UnixMs, canaries.Count, seen.Fleet.Processes.Count)],
+            Steps = [.. rollout.Steps, new(seen.UnixMs, seen.Fleet.Size + added, seen.Fleet.Processes.Count)],
+            Departures = null,
             Instances = counts with { Pending = counts.Pending + added, Stable = counts.Stable - added },
             Reason = "",
         };
         return new(begun, canaries);
     }
 
-    /// <summary>Only an emergency could end a pause here, although the policy has no instance to protect.</summary>
-    private Rollout AwaitFleet(Rollout rollout)
-    {
-        var waitMs = Math.Max(FleetReturnMs, rollout.Plan.TimeoutMs);
-        return _vacant.Ms >= waitMs
-            ? WithoutCanary(rollout, $"For {waitMs / 1000} s, no instance could be a canary.")
-            : rollout with
-            {
-                Reason = $"No connected instance can be a canary. It completes if none comes for {waitMs / 1000} s.",
-            };
-    }
-
-    private static Rollout WithoutCanary(Rollout rollout, string reason) =>
-        rollout with
+    /// <summary>Only an emergency could end a pause while the policy has no instance to protect.</summary>
+    private Rollout WithoutCanary(Rollout rollout, Observation seen, Vacancy vacancy) =>
+        vacancy switch
         {
-            State = RolloutState.Completed,
-            Reason = reason,
+            // An instance that returns during an observation is in neither of its lists. The next one has it.
+            Vacancy.Nobody when _vacant.Ms == 0 => rollout,
+            Vacancy.Nobody => rollout with
+            {
+                State = RolloutState.Completed,
+                Reason = "No instance could be a canary.",
+            },
+
+            // A goodbye counts only for the time of return, so only a fleet that keeps stopping causes a pause.
+            Vacancy.Returning => Wait(rollout, seen, ImpactText.TextOf(vacancy), 2 * rollout.Plan.ReturnMs),
+            _ => Wait(rollout, seen, ImpactText.TextOf(vacancy), rollout.Plan.TimeoutMs),
         };
 
     private Rollout Bake(Rollout rollout, Observation seen)
@@ -365,7 +368,8 @@ internal sealed class RolloutController
                     BakedMs = Math.Min(rollout.BakedMs, _bakedMs),
                 },
                 seen,
-                $"The gate '{open.Name}' has not passed: {open.Summary}."
+                $"The gate '{open.Name}' has not passed: {open.Summary}.",
+                open.Name == Succession.GateName ? rollout.Plan.ReturnMs : rollout.Plan.TimeoutMs
             );
         }
 
@@ -388,12 +392,12 @@ internal sealed class RolloutController
         };
 
     /// <summary>Missing data says nothing about the release, so after the timeout a person decides.</summary>
-    private Rollout Wait(Rollout rollout, Observation seen, string reason)
+    private Rollout Wait(Rollout rollout, Observation seen, string reason, long timeoutMs)
     {
         _blocked.Observe(true, seen.NowMs);
         return rollout with
         {
-            State = _blocked.Ms >= rollout.Plan.TimeoutMs ? RolloutState.Paused : RolloutState.Running,
+            State = _blocked.Ms >= timeoutMs ? RolloutState.Paused : RolloutState.Running,
             Reason = reason,
         };
     }
@@ -402,6 +406,7 @@ internal sealed class RolloutController
         (stored.State, stored.Passed, stored.Reason) != (next.State, next.Passed, next.Reason)
         || stored.Instances with { Stable = 0 } != next.Instances with { Stable = 0 }
         || !stored.Gates.Select(static gate => gate.Verdict).SequenceEqual(next.Gates.Select(static one => one.Verdict))
+        || stored.Retired?.Count != next.Retired?.Count
         || next.BakedMs < stored.BakedMs
         || next.BakedMs - stored.BakedMs >= Math.Max(1_000, next.Plan.BakeMs * next.Plan.Steps.Count / SamplesMax);
 

@@ -67,7 +67,7 @@ public sealed class RolloutDriver(
                 leadership =
                     leadership?.Term == term
                         ? leadership
-                        : new(term, new(), new(census, instances, registry, gates, store.Time));
+                        : new(term, new(), new(store, census, instances, registry, gates));
                 wait = await RoundAsync(release, leadership, stopping);
             }
 

@@ -6,8 +6,9 @@ namespace Concord.Configuration.Rollouts;
 
 /// <summary>A transition that people want to know of.</summary>
 /// <param name="Verb">For the audit log.</param>
+/// <param name="Type">For webhooks. Null if it is only logged.</param>
 /// <param name="Text">Completes "Rollout 7 …".</param>
-internal sealed record RolloutEvent(string Verb, string Type, string Text)
+internal sealed record RolloutEvent(string Verb, string? Type, string Text)
 {
     /// <summary>Null for mere progress within a step.</summary>
     public static RolloutEvent? Between(Rollout before, Rollout next) =>
@@ -15,6 +16,16 @@ internal sealed record RolloutEvent(string Verb, string Type, string Text)
         {
             (_, RolloutState.Aborted) => new("abort", EventTypes.RolloutAborted, "is aborted"),
             (_, RolloutState.Completed) => new("complete", EventTypes.RolloutCompleted, Completion(next)),
+            _ when next.Goodbyes - before.Goodbyes is > 0 and var count => new(
+                "goodbye",
+                null,
+                $"begins its bake time again, because {Succession.Canaries(count)} said goodbye"
+            ),
+            _ when next.Replacements - before.Replacements is > 0 and var count => new(
+                "replace",
+                null,
+                $"has replaced {Succession.Canaries(count)}, and begins its bake time again"
+            ),
             (RolloutState.Running, RolloutState.Paused) => new(
                 "pause",
                 EventTypes.RolloutPaused,
@@ -54,7 +65,7 @@ internal sealed record RolloutEvent(string Verb, string Type, string Text)
         var failed = rollout
             .Gates.Where(static gate => gate.Verdict == GateVerdict.Fail)
             .Select(static gate => $" The gate '{gate.Name}' has failed.");
-        return new(Type, time, actor.Author, [], $"{Text}.{string.Concat(failed)}")
+        return new(Type!, time, actor.Author, [], $"{Text}.{string.Concat(failed)}")
         {
             Release = rollout.Release,
             Rollout = rollout.Release,

@@ -1,22 +1,25 @@
+using Concord.Admission;
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
+using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
 
 namespace Concord.Configuration.Rollouts;
 
 /// <summary>Gathers the observations of one rollout. While nothing changes, it reuses the last fleet.</summary>
 internal sealed class RolloutObserver(
+    ConfigStore store,
     ClusterCensus census,
     FleetInstances instances,
     IRolloutRegistry registry,
-    GateClient gates,
-    TimeProvider time
+    GateClient gates
 )
 {
-    private readonly long _origin = time.GetTimestamp();
+    private readonly long _origin = store.Time.GetTimestamp();
     private Fleet? _fleet;
     private IReadOnlyList<string> _services = [];
     private List<long> _versions = [];
@@ -28,10 +31,10 @@ internal sealed class RolloutObserver(
     public async Task<Observation> ObserveAsync(ConfigState state, Rollout rollout, CancellationToken cancellation)
     {
         var (subscribers, silent) = await census.TakeAsync(rollout.Release, cancellation);
-        var nowMs = (long)time.GetElapsedTime(_origin).TotalMilliseconds;
+        var nowMs = (long)store.Time.GetElapsedTime(_origin).TotalMilliseconds;
         _fleet = FleetOf(state, rollout, subscribers);
         await PollGatesAsync(rollout, _fleet, nowMs, cancellation);
-        return new(nowMs, time.GetUtcNow().ToUnixTimeMilliseconds(), _fleet, silent.Count == 0, _readings)
+        return new(nowMs, store.Time.GetUtcNow().ToUnixTimeMilliseconds(), _fleet, silent.Count == 0, _readings)
         {
             Recovering = state
                 .RecoveringRollouts()
@@ -41,34 +44,55 @@ internal sealed class RolloutObserver(
             Vacancy =
                 rollout is { IsRequired: true, IsActive: true, Steps.Count: 0 }
                 && subscribers.All(static one => one.Uptake == Uptake.Unreported)
-                    ? await VacancyAsync(state, rollout)
+                    ? await VacancyAsync(state, rollout, cancellation)
                     : null,
+            Goodbyes = rollout.IsActive && _fleet.Counts.Disconnected > 0 ? await GoodbyesAsync(state, rollout) : [],
         };
     }
 
-    private async Task<Vacancy> VacancyAsync(ConfigState state, Rollout rollout)
+    private async Task<Vacancy> VacancyAsync(ConfigState state, Rollout rollout, CancellationToken cancellation)
     {
-        var reached = rollout.Scopes().SelectMany(scope => Protection.Reach(state, scope, name: null)).ToList();
-        if (!reached.Exists(HasSettings))
-        {
-            return Vacancy.FirstRelease;
-        }
+        var context = TransitionEncoder.Complete(state, rollout, store.Time.GetUtcNow());
+        context.Census = await instances.TakeCensusAsync();
+        return await store.RunAsync(WorkClass.ConfigRefresh, Search, cancellation, "census");
 
-        await instances.OthersAsync();
-        var (known, silent) = instances.WithAbsent(
-            (view, _) => reached.Exists(new ScopePattern(view.Application, view.Environment).IsReachedFrom)
+        Vacancy Search(ConfigState _) => CanarySearch.VacancyOf(context, rollout.Plan);
+    }
+
+    /// <summary>A workload has left if all subscriptions of its last process have said goodbye.</summary>
+    private async Task<IReadOnlyList<Goodbye>> GoodbyesAsync(ConfigState state, Rollout rollout)
+    {
+        var reached = rollout
+            .Scopes()
+            .SelectMany(scope => Protection.Reach(state, scope, name: null))
+            .ToLookup(static scope => scope.Application);
+        await instances.NewestOthersAsync();
+        var gone = instances.Gone(view =>
+            reached[view.Application].Any(new ScopePattern(view.Application, view.Environment).IsReachedFrom)
         );
-        return silent.Count > 0 || known.Exists(static one => one.Status.Presence != Presence.Connected)
-            ? Vacancy.FleetAway
-            : Vacancy.NobodyKnown;
+        return
+        [
+            .. from one in gone
+            group one by WorkloadOf(one) ?? one.Status.Instance.Id into same
+            let id = same.MaxBy(static one => one.Status.LastContactUnixMs)!.Status.Instance.Id
+            let last = same.Where(one => one.Status.Instance.Id == id).ToList()
+            where last.TrueForAll(static one => one.Status.Presence == Presence.Left)
+            let first = last.MinBy(static one => one.Status.View.Application, StringComparer.Ordinal)!
+            let view = first.Status.View
+            select new Goodbye(same.Key, $"{view.Application}/{state.Spelled(view.Application, view.Environment)}")
+            {
+                HasRejected = last.Exists(one => one.Status.RejectedRelease >= rollout.Release),
+                IsWorkload = WorkloadOf(first) is not null,
+                HasPods = first.Status.Pods is not null,
+                AwaitedRestart = last.Exists(static one =>
+                    one.Status.RestartKeys.Count > 0 || one.Status.RestartMode == RestartMode.Stopping
+                ),
+                StoppedEarly = first.ConnectedUnixMs > rollout.StartedUnixMs && Absences.WasBrief(first),
+            },
+        ];
 
-        bool HasSettings(Scope scope) =>
-            state
-                .PublishedEnvironments(scope.Application)
-                .Any(one =>
-                    one == ConfigNames.DefaultEnvironment
-                    || new ScopePattern(scope.Application, one).IsReachedFrom(scope)
-                );
+        string? WorkloadOf(ConnectedInstance one) =>
+            rollout.Plan.Restarts ? one.Status.Instance.WorkloadIn(one.Status.View) : null;
     }
 
     private Fleet FleetOf(ConfigState state, Rollout rollout, IReadOnlyList<Subscriber> subscribers)
@@ -98,8 +122,9 @@ internal sealed class RolloutObserver(
             _fleet?.Subscribers == subscribers
             && _fleet.Registered == registered
             && _fleet.Chosen.Bytes.Span.SequenceEqual(chosen.Bytes.Span)
+            && _fleet.Retired.SequenceEqual(rollout.Retired ?? [])
             ? _fleet
-            : new(rollout.Release, chosen, subscribers, registered);
+            : new(rollout.Release, chosen, subscribers, registered, rollout.Retired);
     }
 
     /// <summary>A failing instance in dev must not abort a rollout in prod. Empty for several environments.</summary>

@@ -41,13 +41,15 @@ internal static class TransitionEncoder
 
         if (!next.IsActive)
         {
-            next = next with { EndedUnixMs = time.ToUnixTimeMilliseconds() };
+            // Only the restarts after an abort still count canaries.
+            var retired = next is { State: RolloutState.Aborted, Plan.Restarts: true } ? next.Retired : null;
+            next = next with { EndedUnixMs = time.ToUnixTimeMilliseconds(), Departures = null, Retired = retired };
             writes.AddRange(Unstage(next));
         }
 
         writes.Add(RolloutRecords.Put(next));
         var news = RolloutEvent.Between(state.Rollout(next.Release)!, next);
-        if (news is not null)
+        if (news?.Type is not null)
         {
             writes.AddRange(ReleaseEvents.Enqueue(state, [.. next.ConfigPaths()], news.ToWebhooks(next, actor, time)));
         }
@@ -80,7 +82,7 @@ internal static class TransitionEncoder
     /// Heads cannot move back behind the releases that have passed a rollout. So what its canaries have becomes a
     /// release of its own.
     /// </summary>
-    private static ChangeContext Complete(ConfigState state, Rollout rollout, DateTimeOffset time)
+    public static ChangeContext Complete(ConfigState state, Rollout rollout, DateTimeOffset time)
     {
         var started = state.Release(rollout.Release)?.Record;
         var writers = started?.Items.ToDictionary(static item => item.Path, static item => item.DraftedBy);

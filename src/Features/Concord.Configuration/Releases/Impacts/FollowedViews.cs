@@ -9,15 +9,16 @@ internal sealed class FollowedViews
 {
     private readonly ChangeContext _context;
 
-    public FollowedViews(ChangeContext context)
+    /// <param name="list">One of the lists of a census, or null.</param>
+    public FollowedViews(ChangeContext context, Func<Func<ViewKey, bool>, IEnumerable<CountedInstance>>? list)
     {
         _context = context;
-        var applications = context.Census is null
+        var applications = list is null
             ? []
             : ReachedViews.ScopesOf(context).Select(static one => one.Application).ToHashSet();
 
         // A fixed release may have imports that its application has dropped since.
-        var instances = context.Census?.Of(view => view.Release != 0 || applications.Contains(view.Application)) ?? [];
+        var instances = list?.Invoke(view => view.Release != 0 || applications.Contains(view.Application)) ?? [];
         foreach (var family in instances.GroupBy(static one => one.View.WithStaged(0).With(Labels.Empty)))
         {
             context.Before.Checkpoint();

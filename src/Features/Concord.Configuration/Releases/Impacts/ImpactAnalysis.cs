@@ -66,6 +66,8 @@ internal sealed class ImpactAnalysis(ChangeContext context)
     private ChangeImpact Compute()
     {
         Try(AddAll);
+        Vacancy? vacancy = null;
+        Try(() => vacancy = CanarySearch.Foresee(context));
         var silent = context.Census?.Silent ?? [];
         var lockedOut = _denials.Where(static one => one.IsNew).SelectMany(static one => one.Instances);
         var ofDocuments = context.Request.DryRun ? context.HarmsOfDocuments : [];
@@ -81,6 +83,7 @@ internal sealed class ImpactAnalysis(ChangeContext context)
             PacedPrograms = Restarted(Restarter.PacedRun).Count,
             Workloads = Restarted(Restarter.KubernetesSync),
             SoleWorkloads = SoleWorkloads(),
+            Vacancy = vacancy,
             WithoutCanary = Tally.Of(
                 _served
                     .Where(static one => !one.Instance.CanBeCanary)

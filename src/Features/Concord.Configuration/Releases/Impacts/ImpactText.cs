@@ -19,6 +19,7 @@ internal static class ImpactText
                 .. Mirrors(impact),
                 .. Deleted(impact),
                 .. Excluded(impact, context),
+                .. Vacant(impact),
                 .. Restarts(impact, context.Request),
                 .. Restored(impact, context.Change),
                 .. Kept(impact),
@@ -166,6 +167,24 @@ internal static class ImpactText
             );
         }
     }
+
+    private static IEnumerable<ImpactLine> Vacant(ChangeImpact impact)
+    {
+        if (impact.Vacancy is { } vacancy)
+        {
+            yield return new("canaries", false, TextOf(vacancy));
+        }
+    }
+
+    /// <summary>A rollout gives the same reason.</summary>
+    public static string TextOf(Vacancy vacancy) =>
+        "No connected instance can be a canary"
+        + vacancy switch
+        {
+            Vacancy.Nobody => " of this change, so the rollout completes at once.",
+            Vacancy.Returning => ", but instances or members have just stopped. The rollout waits for them to return.",
+            _ => ", but instances are lost or refused, or a member does not answer. The rollout waits for them.",
+        };
 
     private static IEnumerable<ImpactLine> Restarts(ChangeImpact impact, ReleaseRequest request)
     {

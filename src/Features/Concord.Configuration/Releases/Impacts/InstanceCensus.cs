@@ -15,6 +15,12 @@ public sealed record InstanceCensus(
     /// <summary>Completes when this member has sent a revision to its instances.</summary>
     public Func<long, Task> WhenDelivered { get; init; } = static _ => Task.CompletedTask;
 
+    /// <summary>As <see cref="Of"/>, for the instances that have applied settings, and have gone lately.</summary>
+    public Func<Func<ViewKey, bool>, IEnumerable<CountedInstance>> Gone { get; init; } = static _ => [];
+
+    /// <summary>The latest start of a member. What it knew of instances before that is lost.</summary>
+    public long StartedUnixMs { get; init; }
+
     /// <summary>Lists the mirrors in a state of the store.</summary>
     public Func<KeySpaceView, IEnumerable<MirroredView>> Mirrors { get; init; } = static _ => [];
 }
@@ -53,9 +59,19 @@ public sealed record CountedInstance(ViewKey View)
 
     public bool IsRefused { get; init; }
 
+    /// <summary>It has read its view without subscribing to it.</summary>
+    public bool OnlyReads { get; init; }
+
+    /// <summary>Set only in <see cref="InstanceCensus.Gone"/>.</summary>
+    public InstanceEnd? End { get; init; }
+
     /// <summary>Null if it cannot be asked about a change.</summary>
     public Respondent? Respondent { get; init; }
 }
+
+/// <param name="IsLost">It is lost or refused, so it may still be running.</param>
+/// <param name="WasBrief">It has ended just after its start.</param>
+public sealed record InstanceEnd(bool IsLost, long UnixMs, bool WasBrief);
 
 /// <summary>A subscriber that answers questions.</summary>
 /// <param name="Id">Its own id, which may differ from that of its process.</param>

@@ -1,0 +1,149 @@
+using Concord.Configuration.Approvals;
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Releases.Impacts;
+using Concord.Tests.Configs;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Concord.Tests.Rollouts;
+
+/// <summary>A policy requires a rollout in production.</summary>
+public sealed class WithoutCanaryTests
+{
+    private const string Policy = "policy set */prod --strategy canary --gate-timeout 1s";
+    private const string AtOnce = "so the rollout completes at once";
+
+    [Theory]
+    [InlineData("stock/prod", "")]
+    [InlineData("stock/prod", "stock/default")]
+    [InlineData("stock/prod", "stock/dev")]
+    [InlineData("shop/prod/db", "")]
+    [InlineData("shop/prod/application@zone=nowhere", "")]
+    public async Task A_release_that_changes_no_instance_completes_as_its_review_says(string path, string published)
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 1);
+        if (published.Length > 0)
+        {
+            await cluster.RunAsync(0, "", $"config put {published} mode=old");
+            await cluster.RunAsync(0, "", $"config publish {published} -m m");
+        }
+
+        await cluster.RunAsync(0, "", Policy);
+        await cluster.RunAsync(0, "", $"config put {path} mode=new");
+
+        await cluster.RunAsync(0, AtOnce, $"config publish {path} --dry-run");
+        await cluster.RunAsync(0, AtOnce, $"review request {path} -m m");
+        await cluster.RunAsync(0, AtOnce, "review show 1");
+        await cluster.RunAsync(0, "is completed. No instance could be a canary", "review publish 1 --wait");
+    }
+
+    [Fact]
+    public async Task A_flag_that_no_instance_follows_completes_although_one_has_just_stopped()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 3, instances: 2);
+        await cluster.RunAsync(0, "", Policy);
+        await cluster.Fleet.Instances[0].Client.DisposeAsync();
+
+        foreach (var flag in new[] { "first", "second" })
+        {
+            await cluster.RunAsync(0, "", $"flag on shop/prod {flag} --draft");
+            await cluster.RunAsync(0, AtOnce, "rollout start shop/prod -m m --wait");
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_rollout_in_the_gap_of_a_deployment_waits_for_the_successor(bool saysGoodbye)
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
+        await cluster.RunAsync(0, "", Policy);
+        using var handler = new SocketsHttpHandler { MaxResponseDrainSize = 0 };
+        using var http = new HttpClient(handler)
+        {
+            BaseAddress = new($"{cluster.Servers.ClientUrl(0)}/v1/apps/shop/prod/"),
+        };
+        if (saysGoodbye)
+        {
+            await PostAsync("poll?instance=first");
+            await PostAsync("goodbye?instance=first");
+        }
+        else
+        {
+            // A client that never reports is not listed as lost.
+            var watch = new Uri("effective/watch?instance=first", UriKind.Relative);
+            using (await http.GetStreamAsync(watch))
+            {
+                await cluster.UntilAsync("first", "config instances shop/prod");
+            }
+
+            await cluster.UntilAsync("^(?s)(?!.*first)", "config instances shop/prod");
+        }
+
+        await cluster.RollAsync("new", 0, "The rollout waits for them to return", "--strategy canary");
+        await cluster.UntilAsync("is running.*waits for them to return", "rollout status 2");
+        await cluster.Fleet.AddAsync(1);
+
+        await cluster.Fleet.UntilAsync(1, "new");
+        await cluster.RunAsync(0, "1 of 1", "rollout status 2");
+
+        async Task PostAsync(string path)
+        {
+            using var body = new StringContent("{}", null, "application/json");
+            (await http.PostAsync(new Uri($"effective/{path}", UriKind.Relative), body)).EnsureSuccessStatusCode();
+        }
+    }
+
+    [Theory]
+    [InlineData("connected", "shop/prod", null)]
+    [InlineData("reader", "shop/prod", Vacancy.Nobody)]
+    [InlineData("goodbye", "shop/prod", Vacancy.Returning)]
+    [InlineData("old goodbye", "shop/prod", Vacancy.Nobody)]
+    [InlineData("lost", "shop/prod", Vacancy.Lost)]
+    [InlineData("lost", "shop/prod/db", Vacancy.Nobody)]
+    [InlineData("lost", "mail/prod", Vacancy.Lost)]
+    [InlineData("failed start", "shop/prod", Vacancy.Lost)]
+    [InlineData("failed start", "mail/prod", Vacancy.Nobody)]
+    [InlineData("silent member", "shop/prod", Vacancy.Lost)]
+    [InlineData("silent member", "stock/prod", Vacancy.Nobody)]
+    [InlineData("restart", "shop/prod", Vacancy.Returning)]
+    [InlineData("restart", "stock/prod", Vacancy.Nobody)]
+    [InlineData("old restart", "shop/prod", Vacancy.Nobody)]
+    public async Task Only_a_fleet_that_is_away_is_awaited(string fleet, string path, Vacancy? expected)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/prod", "mode=old");
+        await centre.ReleaseAsync("mail/default", "mode=old");
+        await new ConfigPolicies(centre.Store).SetAsync("*/prod", new(Strategy: "canary"), default);
+        await centre.PutAsync(path, "mode=new");
+        centre.Time.Advance(TimeSpan.FromHours(1));
+        var secondsAgo = fleet.StartsWith("old", StringComparison.Ordinal) ? 121 : 119;
+        var then = centre.Time.GetUtcNow().AddSeconds(-secondsAgo).ToUnixTimeMilliseconds();
+        var instance = new CountedInstance(ConfigCentre.Key(path.Split('/')[0], "prod"))
+        {
+            OnlyReads = fleet == "reader",
+        };
+        var census = new InstanceCensus(
+            _ => fleet is "connected" or "reader" ? [instance] : [],
+            fleet == "silent member" ? ["n2"] : []
+        )
+        {
+            Gone = _ =>
+                fleet switch
+                {
+                    "goodbye" or "old goodbye" => [instance with { End = new(IsLost: false, then, false) }],
+                    "lost" or "failed start" => [instance with { End = new(IsLost: true, then, fleet != "lost") }],
+                    _ => [],
+                },
+            StartedUnixMs = fleet is "restart" or "old restart" ? then : 0,
+        };
+        var releases = new ConfigReleases(centre.Store, centre.Time, NullLogger<ConfigReleases>.Instance)
+        {
+            Pipeline = ChangePipeline.Default with { Census = () => Task.FromResult(census) },
+        };
+
+        var outcome = await releases.PublishAsync([ConfigCentre.Target(path)], new("ann", "", DryRun: true), default);
+
+        Assert.Equal(expected, outcome.Plan.Impact.Vacancy);
+    }
+}
