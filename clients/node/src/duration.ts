@@ -11,6 +11,9 @@ const parts = new RegExp(`^(?:${part.source})+$`);
 const iso8601 = /^P(?=.)(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/;
 const clock = /^(?:(\d+)\.)?(\d\d?):([0-5]\d):([0-5]\d(?:\.\d+)?)$/;
 
+/** All forms, for a JSON Schema. Its format `duration` would allow only ISO 8601. */
+export const pattern = `^-?(?:0|${[parts, iso8601, clock].map((form) => form.source.slice(1, -1)).join("|")})$`;
+
 type Unit = keyof typeof nanoseconds;
 
 /**

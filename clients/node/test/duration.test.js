@@ -51,3 +51,14 @@ test("the type for zod takes defaults and constraints, but no bare number", () =
     assert.deepEqual(Timing.safeParse({ wait }).error.issues[0].path, ["wait"]);
   }
 });
+
+test("the exported schema accepts the same texts", () => {
+  const Timing = z.object({ wait: duration.pipe(z.number().max(3_600_000)), pause: duration.default(1000) });
+  const { properties, required } = z.toJSONSchema(Timing, { io: "input" });
+
+  assert.deepEqual(required, ["wait"]);
+  for (const { pattern } of [properties.wait, properties.pause]) {
+    for (const text of Object.keys(table.valid)) assert.match(text, new RegExp(pattern));
+    for (const text of ["30", "1 s", "P", "1s,"]) assert.doesNotMatch(text, new RegExp(pattern));
+  }
+});

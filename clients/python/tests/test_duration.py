@@ -42,6 +42,15 @@ class DurationTests(unittest.TestCase):
         for duration in parsed:
             self.assertEqual(parse_duration(f"{duration // timedelta(microseconds=1)}us"), duration)
 
+    def test_the_exported_schema_accepts_the_same_texts(self) -> None:
+        exported = Timing.model_json_schema()["properties"]["wait"]
+
+        self.assertNotIn("format", exported)
+        for text in TABLE["valid"]:
+            self.assertRegex(text, exported["pattern"])
+        for text in ("30", "1 s", "P", "1s,"):
+            self.assertNotRegex(text, exported["pattern"])
+
     def test_the_type_for_pydantic_keeps_constraints_and_takes_no_bare_number(self) -> None:
         self.assertEqual(Timing.model_validate({"wait": "1m30s"}), Timing(wait=timedelta(seconds=90)))
         self.assertEqual(Timing.model_validate({"wait": 0}).wait, timedelta())

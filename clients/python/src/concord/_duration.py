@@ -22,6 +22,9 @@ _PARTS = re.compile(f"(?:{_PART.pattern})+", re.ASCII)
 _ISO_8601 = re.compile(r"P(?=.)(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?", re.ASCII)
 _CLOCK = re.compile(r"(?:(\d+)\.)?(\d\d?):([0-5]\d):([0-5]\d(?:\.\d+)?)", re.ASCII)
 
+PATTERN = f"^-?(?:0|{_PARTS.pattern}|{_ISO_8601.pattern}|{_CLOCK.pattern})$"
+"""All forms, for a JSON Schema. Its format `duration` would allow only ISO 8601."""
+
 
 def parse_duration(value: object) -> timedelta:
     """Reads 1m30s, PT1M30S or 00:01:30. All else raises `ValueError`, also a number other than 0: it has no unit."""
