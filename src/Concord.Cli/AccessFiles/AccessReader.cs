@@ -156,7 +156,7 @@ internal sealed class AccessReader
         return RoleRight.OnServices(right, target.ToLowerInvariant())
             ?? throw line.Place.Error(
                 $"'{target}' does not name services.",
-                "Write SERVICE or SERVICE/ENV, with * only at the end of SERVICE. 'maintain' takes no ENV."
+                "Write SERVICE or SERVICE/ENV, where SERVICE has * only at its end. 'maintain' takes no ENV."
             );
     }
 

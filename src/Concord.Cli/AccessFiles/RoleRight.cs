@@ -45,13 +45,16 @@ internal sealed record RoleRight(string Field, string Text, IReadOnlyList<KeyPer
     }
 
     /// <summary>Null if no range of keys expresses the target.</summary>
-    /// <param name="target">SERVICE or SERVICE/ENV. The service may end with *.</param>
+    /// <param name="target">SERVICE or SERVICE/ENV. The service may end with *, and ENV may be a pattern.</param>
     public static RoleRight? OnServices(string right, string target)
     {
         var parts = target.Split('/');
         var isPattern = parts[0].EndsWith('*');
         var start = isPattern ? parts[0][..^1] : parts[0];
-        if (!(IsName(start) || parts[0] == NamePattern.Any) || !parts.Skip(1).All(IsName))
+        if (
+            !(IsName(start) || parts[0] == NamePattern.Any)
+            || !parts.Skip(1).All(static name => IsName(name.Replace('*', 'x')))
+        )
         {
             return null;
         }

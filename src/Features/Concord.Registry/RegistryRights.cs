@@ -1,9 +1,11 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Registry.Model;
 using Concord.Registry.Records;
 using Concord.Store;
+using NamePattern = Concord.Protocol.V1.NamePattern;
 
 namespace Concord.Registry;
 
@@ -12,11 +14,14 @@ namespace Concord.Registry;
 /// permission for the keys of a service's instances shows them. Write permission for the key of an instance allows
 /// registering it, renewing it and reporting its health. Write permission for a maintenance key allows taking the
 /// instance out of service. A permission for the key of a service in an environment allows seeing or registering
-/// instances only there.
+/// instances only there. The environment in that key may be a pattern, such as <c>pr-*</c>.
 /// </summary>
 /// <param name="user">The name for refusals.</param>
 public sealed class RegistryRights(AccessRights rights, string user)
 {
+    /// <summary>Rights are checked for each instance of a list, and a role may have thousands of permissions.</summary>
+    private static readonly ConditionalWeakTable<AuthRole, string[]> PatternsOfRoles = [];
+
     public static RegistryRights Everything { get; } = new(AccessRights.Everything, "");
 
     public bool MaySee(string service) => rights.Allows(Access.Read, RegistryKeys.Instances(service));
@@ -48,7 +53,10 @@ public sealed class RegistryRights(AccessRights rights, string user)
     /// </summary>
     public void RequireSee(InstanceQuery query)
     {
-        if (query.Environment.Length > 0 && rights.Allows(Access.Read, EnvironmentKeys(query)))
+        if (
+            query.Environment.Length > 0
+            && NamesFor(query.Environment).Any(name => rights.Allows(Access.Read, EnvironmentKeys(query, name)))
+        )
         {
             return;
         }
@@ -129,21 +137,41 @@ public sealed class RegistryRights(AccessRights rights, string user)
     private static IReadOnlyList<RequiredRight> Write(ReadOnlyMemory<byte> key) =>
         [new(Access.Write, KeyRange.Single(key))];
 
-    private static KeyRange EnvironmentKeys(InstanceQuery query) =>
+    private static KeyRange EnvironmentKeys(InstanceQuery query, string environment) =>
         query.Service.Length > 0
-            ? KeyRange.Single(RegistryKeys.Environment(query.Environment, query.Service))
-            : KeyRange.Prefix(RegistryKeys.Environment(query.Environment, query.Prefix));
+            ? KeyRange.Single(RegistryKeys.Environment(environment, query.Service))
+            : KeyRange.Prefix(RegistryKeys.Environment(environment, query.Prefix));
+
+    private static string[] PatternsIn(AuthRole role) =>
+        [
+            .. role
+                .Permissions.Select(static one => Encoding.UTF8.GetString(one.Range.Start.Span))
+                .Where(static key => key.StartsWith(RegistryKeys.EnvironmentsPrefix, StringComparison.Ordinal))
+                .Select(static key => key[RegistryKeys.EnvironmentsPrefix.Length..].Split('/')[0])
+                .Where(NamePattern.IsPattern)
+                .Distinct(),
+        ];
 
     private bool AllowsIn(Access access, string environment, string service) =>
         environment.Length > 0 && rights.Allows(access, KeyRange.Single(KeyIn(access, environment, service)));
 
-    /// <summary>The registry shortens production to prod, but a role may have the long name.</summary>
+    /// <summary>The key whose permission gives the access, or else the one to ask for.</summary>
     private ReadOnlyMemory<byte> KeyIn(Access access, string environment, string service) =>
-        RegistryNames.LongName(environment) is { } twin
-        && RegistryKeys.Environment(twin, service) is var key
-        && rights.Allows(access, KeyRange.Single(key))
-            ? key
-            : RegistryKeys.Environment(environment, service);
+        NamesFor(environment)
+            .Select(name => RegistryKeys.Environment(name, service))
+            .FirstOrDefault(
+                key => rights.Allows(access, KeyRange.Single(key)),
+                RegistryKeys.Environment(environment, service)
+            );
+
+    /// <summary>What stands for an environment in the caller's permissions.</summary>
+    private IEnumerable<string> NamesFor(string environment)
+    {
+        // The registry shortens production to prod, but a role may have the long name.
+        string[] names = RegistryNames.LongName(environment) is { } twin ? [environment, twin] : [environment];
+        var patterns = rights.Roles.SelectMany(static role => PatternsOfRoles.GetValue(role, PatternsIn));
+        return names.Concat(patterns.Where(pattern => names.Any(name => NamePattern.Matches(pattern, name))));
+    }
 
     private void Require(Access access, KeyRange range, string what)
     {

@@ -7,9 +7,13 @@ public sealed record RoleTemplate(string Name, string Meaning, IReadOnlyList<Con
 {
     private const string Registry = "/concord/registry/";
 
+    private const string Previews = "pr-*";
+
+    private static readonly string[] Development = ["dev", "development"];
+
     private static readonly RoleTemplate Developer = new(
         "developer",
-        "edits, publishes in dev, and finds the services of dev",
+        "edits, publishes in dev or in the previews that APP/pr-* names, and finds the services there",
         [Edit]
     );
 
@@ -34,40 +38,46 @@ public sealed record RoleTemplate(string Name, string Meaning, IReadOnlyList<Con
         ?? throw new FormatException($"Name a template: {string.Join(", ", All.Select(static one => one.Name))}.");
 
     /// <summary>The rights on configurations, and the permissions on keys that give rights on services.</summary>
-    /// <param name="target"><c>APP</c> or <c>APP/ENV</c>. Both may be patterns, except for a service.</param>
+    /// <param name="target"><c>APP</c> or <c>APP/ENV</c>. Both may be patterns, but not a service's APP.</param>
     /// <exception cref="FormatException">The target does not suit the template.</exception>
     public (IReadOnlyList<ConfigurationGrant> Grants, IReadOnlyList<(string Key, bool IsPrefix, bool Writes)> Keys) For(
         string target
     )
     {
         var scope = ConfigurationGrant.Parse(Read, target);
-        if (!scope.CanMatch || (this == Service && NamePattern.IsPattern(scope.Target)))
+        if (!scope.CanMatch || (this == Service && NamePattern.IsPattern(scope.Application)))
         {
             throw new FormatException(
                 scope.CanMatch
-                    ? "A service needs the name of its application, such as orders or orders/prod."
+                    ? "A service needs the name of its application, such as orders, orders/prod or orders/pr-*."
                     : $"No configuration can match '{target}'. {ConfigurationGrant.NameRule}"
             );
         }
 
-        var development = ((string[])["dev", "development"])
-            .Where(name => this == Developer && NamePattern.Matches(scope.Environment, name))
-            .Select(name => scope with { Right = Publish, Environment = name })
-            .ToList();
-        return (
-            [.. Rights.Select(right => scope with { Right = right }), .. development],
-            [
-                .. KeysFor(scope),
-                .. development.Select(static one => ($"{Registry}environments/{one.Environment}/", true, false)),
-            ]
-        );
+        List<ConfigurationGrant> further = this == Developer ? [.. DeveloperGrants(scope)] : [];
+        var found = further
+            .Where(static one => one.Right == Publish)
+            .Select(static one => ($"{Registry}environments/{one.Environment}/", true, false));
+        return ([.. Rights.Select(right => scope with { Right = right }), .. further], [.. KeysFor(scope), .. found]);
     }
+
+    private static bool IsForPreviews(ConfigurationGrant scope) => NamePattern.Matches(Previews, scope.Environment);
+
+    /// <summary>A preview is a clone of dev, so whoever makes previews must read dev.</summary>
+    private static IEnumerable<ConfigurationGrant> DeveloperGrants(ConfigurationGrant scope) =>
+        IsForPreviews(scope)
+            ? Development
+                .Select(name => scope with { Right = Read, Environment = name })
+                .Prepend(scope with { Right = Publish })
+            : Development
+                .Where(name => NamePattern.Matches(scope.Environment, name))
+                .Select(name => scope with { Right = Publish, Environment = name });
 
     /// <summary>A range of keys cannot express every pattern. Such a target gets no rights on services.</summary>
     private IEnumerable<(string, bool, bool)> KeysFor(ConfigurationGrant scope)
     {
         var (start, isAnywhere) = (scope.Application.TrimEnd('*'), scope.Environment == NamePattern.Any);
-        if (NamePattern.IsPattern(start) || (!isAnywhere && NamePattern.IsPattern(scope.Environment)))
+        if (NamePattern.IsPattern(start))
         {
             yield break;
         }
@@ -77,7 +87,13 @@ public sealed record RoleTemplate(string Name, string Meaning, IReadOnlyList<Con
         yield return isAnywhere
             ? ($"{Registry}instances/{services}", true, this == Service)
             : ($"{Registry}environments/{scope.Environment}/{start}", !isExact, this == Service);
-        if (this == Service)
+        if (this == Service && IsForPreviews(scope) && NamePattern.IsPattern(scope.Environment))
+        {
+            // Previews run code that nobody has reviewed yet, so they do not see production.
+            yield return ($"{Registry}environments/{scope.Environment}/", true, false);
+            yield return ($"{Registry}environments/dev/", true, false);
+        }
+        else if (this == Service)
         {
             yield return ($"{Registry}instances/", true, false);
         }
