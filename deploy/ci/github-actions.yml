@@ -9,6 +9,7 @@ on:
     paths: ["config/**"]
   schedule:
     - cron: "0 5 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -56,5 +57,16 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: concord plan config --prune --exit-code
+        env:
+          CONCORD_TOKEN: ${{ secrets.CONCORD_READ_TOKEN }}
+
+  # Copy this step into a service's workflow, before its deployment. It fails if the environment lacks a key that the
+  # new code needs. docs/configure/schemas.md shows how the build exports schema.json.
+  schema:
+    if: github.event_name == 'workflow_dispatch'
+    runs-on: self-hosted
+    steps:
+      - uses: actions/checkout@v4
+      - run: concord schema check orders/prod --file schema.json
         env:
           CONCORD_TOKEN: ${{ secrets.CONCORD_READ_TOKEN }}

@@ -18,7 +18,11 @@ public sealed class ConcordSchema
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    private readonly JsonObject _root = new() { ["$schema"] = "https://json-schema.org/draft/2020-12/schema" };
+    private readonly JsonObject _root = new()
+    {
+        ["$schema"] = "https://json-schema.org/draft/2020-12/schema",
+        ["x-ignore-case"] = true,
+    };
 
     /// <summary>
     /// By default, a key is required if the default value of its property fails its annotations. Set this to false if

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Config;
+using Concord.Cli.Environments;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
 using Concord.Client.Schemas;
@@ -36,7 +37,7 @@ internal static class SchemaCommands
         return document.Content;
     }
 
-    private static void Write(Invocation call, SchemaReport report)
+    private static void Write(Invocation call, SchemaReport report, bool isOneEnvironment = false)
     {
         if (call.WantsJson)
         {
@@ -82,21 +83,25 @@ internal static class SchemaCommands
         {
             call.ErrorScreen.Line(
                 new Ink("note: ", Palette.Warning),
-                $"Views not fully checked, because you may not read them or their secrets: {report.RestrictedViews}."
+                isOneEnvironment
+                    ? "Secrets that you may not read count as present, and their values are not checked."
+                    : "Views not fully checked, because you may not read them or their secrets: "
+                        + $"{report.RestrictedViews}."
             );
         }
     }
 
     private abstract class SchemaCommand : CliCommand
     {
-        protected SchemaCommand(string name, string description)
+        protected SchemaCommand(string name, string description, Argument<string>? target = null)
             : base(name, description)
         {
+            Application = target ?? new("APP") { Description = "The application" };
             Add(Application);
             Add(OutputOption.TableOrJson());
         }
 
-        protected Argument<string> Application { get; } = new("APP") { Description = "The application" };
+        protected Argument<string> Application { get; }
     }
 
     private sealed class Put : SchemaCommand
@@ -152,17 +157,24 @@ internal static class SchemaCommands
         );
 
         public Check()
-            : base("check", "Check all published settings of an application. Violations give the exit code 2.") =>
-            Add(_file);
+            : base(
+                "check",
+                "Check the published settings of an application or environment. Violations give the exit code 2.",
+                new("APP[/ENV]") { Description = "The application, or one of its environments" }
+            ) => Add(_file);
 
         public override IReadOnlyList<string> Examples { get; } =
-        ["concord schema check orders", "concord schema check orders --file schema.json"];
+        ["concord schema check orders", "concord schema check orders/prod --file schema.json"];
 
         protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
         {
             var content = call.Get(_file) is { } file ? await ReadAsync(call, file, stop) : null;
-            var report = await call.Client.Schemas.CheckAsync(call.Get(Application), content, stop);
-            Write(call, report);
+            var scope = Drafting.ScopeOf(call.Get(Application));
+            var isOneEnvironment = scope.Environment.Length > 0;
+            var report = isOneEnvironment
+                ? await call.Client.Schemas.CheckEnvironmentAsync(scope.Application, scope.Environment, content, stop)
+                : await call.Client.Schemas.CheckAsync(scope.Application, content, stop);
+            Write(call, report, isOneEnvironment);
             return report switch
             {
                 { Violations.Count: > 0 } => ExitCode.Usage,

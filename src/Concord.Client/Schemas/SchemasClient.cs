@@ -90,6 +90,22 @@ public sealed class SchemasClient
         return ReportAsync(_schemas.CheckSchemaAsync(request, cancellationToken: cancellationToken));
     }
 
+    internal Task<SchemaReport> CheckEnvironmentAsync(
+        string application,
+        string environment,
+        string? content,
+        CancellationToken cancellationToken
+    )
+    {
+        var request = new V1.CheckEnvironmentRequest { Application = application, Environment = environment };
+        if (content is not null)
+        {
+            request.Content = content;
+        }
+
+        return ReportAsync(_schemas.CheckEnvironmentAsync(request, cancellationToken: cancellationToken));
+    }
+
     private static async Task<SchemaReport> ReportAsync(AsyncUnaryCall<V1.SchemaReport> call)
     {
         var report = await call.ResponseAsync.ConfigureAwait(false);

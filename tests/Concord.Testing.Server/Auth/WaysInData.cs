@@ -295,6 +295,11 @@ internal static class WaysInData
         }),
         ["concord.v1.Schemas/GetSchema"] = ("rep", static _ => new GetSchemaRequest { Application = "shop" }),
         ["concord.v1.Schemas/CheckSchema"] = ("rep", static _ => new CheckSchemaRequest { Application = "shop" }),
+        ["concord.v1.Schemas/CheckEnvironment"] = ("rep", static _ => new CheckEnvironmentRequest
+        {
+            Application = "shop",
+            Environment = "prod",
+        }),
         ["concord.v1.Schemas/DescribeKeys"] = ("rep", static _ => new DescribeKeysRequest { Application = "shop" }),
         ["concord.v1.Schemas/PutSchema"] = ("", static _ => new PutSchemaRequest { Application = "shop" }),
         ["concord.v1.Schemas/DeleteSchema"] = ("", static _ => new DeleteSchemaRequest { Application = "shop" }),

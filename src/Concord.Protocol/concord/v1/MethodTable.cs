@@ -129,6 +129,7 @@ internal static class MethodTable
             ["Schemas/GetSchema"] = ConfigRead,
             ["Schemas/DeleteSchema"] = ConfigEdit,
             ["Schemas/CheckSchema"] = ConfigRead,
+            ["Schemas/CheckEnvironment"] = ConfigRead,
             ["Schemas/DescribeKeys"] = ConfigRead,
             ["SecretKeys/GetStatus"] = Root | Read,
             ["SecretKeys/Rotate"] = Root,

@@ -1,4 +1,5 @@
 using Concord.Admission;
+using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
@@ -89,6 +90,35 @@ public sealed class ConfigSchemas(ConfigStore store)
             cancellation
         );
 
+    /// <summary>Checks what the services of one environment get. It leaves no view out.</summary>
+    /// <param name="content">The schema of a program that is about to be deployed; null for the stored one.</param>
+    public Task<SchemaFindings> CheckEnvironmentAsync(
+        string application,
+        string environment,
+        string? content,
+        CancellationToken cancellation
+    ) =>
+        ReadAsync(
+            application,
+            (state, name) =>
+            {
+                var scope = Published(state, name, ConfigNames.Environment(environment, "environment"));
+                var views = ReachedViews.In(scope, state).ToList();
+                views.ForEach(key => ViewLayers.Of(state, key).Access.Require(state.Rights));
+
+                // The validators of Python and Node do not find a key that has another letter case.
+                var schema = content is null ? Get(state, name).Compile() : ConfigSchema.Parse(content);
+                var check = new SchemaCheck(
+                    schema,
+                    state.Rights.MayReadSecrets,
+                    matchesCase: content is not null && !schema.IgnoresCase
+                );
+                var violations = views.SelectMany(key => check.AsDeployed(state, ResolvedView.Of(state, key)));
+                return Findings(violations, check, views.Count, hiddenViews: 0);
+            },
+            cancellation
+        );
+
     /// <param name="keys">Empty for the keys that the schema declares.</param>
     public Task<List<SchemaField>> DescribeAsync(
         string application,
@@ -118,6 +148,22 @@ public sealed class ConfigSchemas(ConfigStore store)
 
     private static StoredSchema Get(ConfigState state, string application) =>
         StoredSchema.Find(state, application) ?? throw Unknown(application);
+
+    /// <summary>The defaults serve any name, so a misspelt environment could pass.</summary>
+    private static Scope Published(ConfigState state, string application, string environment)
+    {
+        environment = state.Spelled(application, environment);
+        state.Rights.RequireSome(application, environment);
+        Existence.RequireEnvironment(state, application, environment, "");
+        return state.IsPublished(application, environment)
+            ? new(application, environment)
+            : throw Refusal.Of(
+                ConfigErrorCode.UnknownEnvironment,
+                $"Nothing is published in {application}/{environment}.",
+                $"Publish it first: 'concord config publish {application}/{environment} -m REASON'.",
+                "environment"
+            );
+    }
 
     private static ConfigException Unknown(string application) =>
         new(
@@ -149,16 +195,23 @@ public sealed class ConfigSchemas(ConfigStore store)
                     && state.Rights.MayReadSome(application, view.Key.Environment),
                 static view => view.Key
             );
-        var violations = byAccess[true]
-            .SelectMany(key => check.Of(state, ResolvedView.Of(state, key)))
-            .DistinctBy(static one => one.Identity)
-            .Take(ConfigLimits.ProblemsListed + 1)
-            .ToList();
+        var violations = byAccess[true].SelectMany(key => check.Of(state, ResolvedView.Of(state, key)));
+        return Findings(violations, check, byAccess[true].Count(), byAccess[false].Count());
+    }
+
+    private static SchemaFindings Findings(
+        IEnumerable<ViewViolation> found,
+        SchemaCheck check,
+        int checkedViews,
+        int hiddenViews
+    )
+    {
+        var violations = found.DistinctBy(static one => one.Identity).Take(ConfigLimits.ProblemsListed + 1).ToList();
         return new(
             [.. violations.Take(ConfigLimits.ProblemsListed)],
             More: violations.Count > ConfigLimits.ProblemsListed,
-            byAccess[true].Count(),
-            byAccess[false].Count() + check.RestrictedViews
+            checkedViews,
+            hiddenViews + check.RestrictedViews
         );
     }
 

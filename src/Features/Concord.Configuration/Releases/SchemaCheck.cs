@@ -34,15 +34,19 @@ public sealed record ViewViolation(ViewKey View, SchemaViolation Violation, Conf
 /// Whether the secrets of a configuration are checked. With patterns of their own, callers could guess any secret that
 /// is checked for them.
 /// </param>
-internal sealed class SchemaCheck(ConfigSchema schema, Func<ConfigPath, bool> mayOpen)
+internal sealed class SchemaCheck(ConfigSchema schema, Func<ConfigPath, bool> mayOpen, bool matchesCase = false)
 {
-    private readonly SchemaChecker _checker = new(schema);
+    private readonly SchemaChecker _checker = new(schema) { MatchesCase = matchesCase };
 
     /// <summary>The views in which a secret was not checked.</summary>
     public int RestrictedViews { get; private set; }
 
     public List<ViewViolation> Of(ConfigState state, ResolvedView view) =>
         Check(state, view, IsComplete(state, view.Key), []);
+
+    /// <summary>For a service that will run with this view, so even the defaults need all required keys.</summary>
+    public List<ViewViolation> AsDeployed(ConfigState state, ResolvedView view) =>
+        Check(state, view, HasAllNames(state, view.Key), []);
 
     /// <summary>Its clients may take required keys from other documents, and they fill in placeholders.</summary>
     public List<ViewViolation> Of(ConfigState state, ForeignView document)
@@ -92,5 +96,8 @@ internal sealed class SchemaCheck(ConfigSchema schema, Func<ConfigPath, bool> ma
             key.Environment != ConfigNames.DefaultEnvironment
             || !state.PublishedEnvironments(key.Application).Skip(1).Any()
         )
-        && ViewKey.OfAll(state, key.Application, key.Environment).Names.All(key.Names.Contains);
+        && HasAllNames(state, key);
+
+    private static bool HasAllNames(ConfigState state, ViewKey key) =>
+        ViewKey.OfAll(state, key.Application, key.Environment).Names.All(key.Names.Contains);
 }

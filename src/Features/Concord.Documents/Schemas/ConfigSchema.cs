@@ -20,6 +20,8 @@ public sealed class ConfigSchema
 {
     public const string RestartKeyword = "x-restart";
 
+    internal const string IgnoreCaseKeyword = "x-ignore-case";
+
     private static readonly JsonDocumentOptions Syntax = new()
     {
         AllowTrailingCommas = true,
@@ -44,6 +46,9 @@ public sealed class ConfigSchema
         _compiled = JsonSchema.Build(source, new() { Dialect = Dialect.Draft202012, SchemaRegistry = new() });
         LimitPatterns(_compiled.Root);
     }
+
+    /// <summary>True if the schema declares that its program binds keys in any letter case.</summary>
+    public bool IgnoresCase => Root.Texts(IgnoreCaseKeyword).Contains("true");
 
     internal Subschema Root { get; }
 

@@ -116,7 +116,10 @@ internal sealed class KeyShape
             where choice.ValueKind == JsonValueKind.String
             let name = choice.GetString()
             where
-                name == text || (KeyText.Identity.Equals(name, text) && schema.Texts("x-ignore-case").Contains("true"))
+                name == text
+                || (
+                    KeyText.Identity.Equals(name, text) && schema.Texts(ConfigSchema.IgnoreCaseKeyword).Contains("true")
+                )
             select name
         ).FirstOrDefault();
 

@@ -28,6 +28,9 @@ public sealed class SchemaChecker(ConfigSchema schema)
     /// <summary>The limit of <see cref="EvaluationCost"/> for one view.</summary>
     internal long CostMax { get; init; } = EvaluationCost.Max;
 
+    /// <summary>True if a key must have the letter case that the schema declares.</summary>
+    public bool MatchesCase { get; init; }
+
     /// <param name="settings">Effective settings, with references to other keys filled in.</param>
     /// <param name="isComplete">False if other layers may add keys. Then no key is required.</param>
     /// <param name="unknown">Keys that exist, but whose values are not known here.</param>
@@ -56,6 +59,7 @@ public sealed class SchemaChecker(ConfigSchema schema)
         var results = schema.Evaluate(JsonElement.Parse(buffer.WrittenSpan));
         var violations = new ViolationFinder(isComplete, unknown)
             .In(results, root, schema.Root, "false")
+            .Concat(MatchesCase ? ViolationFinder.Misspelt(places) : [])
             .Distinct()
             .ToList();
         if (violations.Count == 0)

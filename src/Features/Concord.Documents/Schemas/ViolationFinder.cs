@@ -95,6 +95,13 @@ internal sealed class ViolationFinder(bool isComplete, IReadOnlySet<string> unkn
         }
     }
 
+    /// <summary>The keys that the schema declares in another letter case.</summary>
+    public static IEnumerable<SchemaViolation> Misspelt(IEnumerable<CheckedNode> places) =>
+        from place in places
+        let declared = place.Shape.Name
+        where place.Node.Name != declared && KeyText.Identity.Equals(place.Node.Name, declared)
+        select At(place, "spelling", $"must be spelt '{declared}'");
+
     private static string LastOf(JsonPointer path) =>
         path[path.SegmentCount - 1]
             .ToString()

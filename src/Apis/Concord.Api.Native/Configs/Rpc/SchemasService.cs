@@ -45,6 +45,20 @@ public sealed class SchemasService(ConfigAccess access) : Schemas.SchemasBase
                 .CheckAsync(request.Application, request.HasContent ? request.Content : null, context.CancellationToken)
         );
 
+    public override async Task<SchemaReport> CheckEnvironment(
+        CheckEnvironmentRequest request,
+        ServerCallContext context
+    ) =>
+        Report(
+            await For(context)
+                .CheckEnvironmentAsync(
+                    request.Application,
+                    request.Environment,
+                    request.HasContent ? request.Content : null,
+                    context.CancellationToken
+                )
+        );
+
     public override async Task<DescribeKeysResponse> DescribeKeys(
         DescribeKeysRequest request,
         ServerCallContext context
