@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Concord.Cli.Config;
 using Concord.Cli.Output;
 
 namespace Concord.Cli.Environments;
@@ -8,13 +9,15 @@ internal sealed class CloneCommand : CliCommand
     private readonly Argument<string> _from = new("FROM") { Description = "APP or APP/ENV" };
     private readonly Argument<string> _to = new("TO") { Description = "The new APP or APP/ENV" };
     private readonly Option<bool> _dryRun = Drafting.DryRunOption();
+    private readonly ConfirmOption _confirm = new(Protocol.V1.Harms.Differences);
 
     public CloneCommand()
-        : base("clone", "Draft a copy of an environment or an application, without its secrets.")
+        : base("clone", "Draft a copy of an environment or an application, with imported values and without secrets.")
     {
         Add(_from);
         Add(_to);
         Add(_dryRun);
+        Add(_confirm);
         Add(OutputOption.TableOrJson());
     }
 
@@ -30,7 +33,15 @@ internal sealed class CloneCommand : CliCommand
             Author = call.Author,
             DryRun = call.Get(_dryRun),
         };
-        var drafted = await call.Client.Environments.CloneScopeAsync(request, cancellationToken: stop);
+        var drafted = await _confirm.SendAsync(call, SendAsync, stop);
         return Drafting.Report(call, drafted, request.DryRun);
+
+        Task<Protocol.V1.DraftedSettings> SendAsync(Confirmed confirmed) =>
+            call
+                .Client.Environments.CloneScopeAsync(
+                    new(request) { Confirm = { confirmed.Words } },
+                    cancellationToken: stop
+                )
+                .ResponseAsync;
     }
 }

@@ -35,6 +35,25 @@ public sealed class ApplicationPageTests(RestServer server) : IClassFixture<Rest
     }
 
     [Fact]
+    public async Task A_clone_with_other_values_is_saved_after_its_box_is_ticked()
+    {
+        await server.ReleaseAsync("basis/default", "yaml", "host: live");
+        await server.ReleaseAsync("basis/test", "yaml", "host: chosen");
+        await server.ReleaseAsync("preview/default/imports", "yaml", "- basis");
+        await server.ReleaseAsync("preview/dev", "yaml", "a: 1");
+        var page = await _visitor.OpenAsync("clone?app=preview&env=dev");
+
+        page = await _visitor.SubmitAsync(Form(), null, HttpStatusCode.Conflict, ("copy", "test"));
+        Assert.Matches("host in preview/test is 'chosen'", page.QuerySelector("[role=alert]")!.TextContent);
+        page.QuerySelector<IHtmlInputElement>("label.confirm input")!.IsChecked = true;
+        await _visitor.SubmitAsync(Form());
+
+        Assert.NotEmpty(Texts(await _visitor.OpenAsync("apps/preview/test/changes"), ".diff"));
+
+        IHtmlFormElement Form() => page.QuerySelector<IHtmlFormElement>("form.card")!;
+    }
+
+    [Fact]
     public async Task A_clone_is_deleted_leaves_the_lists_and_is_restored()
     {
         await server.ReleaseAsync("origin/default", "yaml", "a: 1");

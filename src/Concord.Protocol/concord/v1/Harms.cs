@@ -27,6 +27,10 @@ public static class Harms
     /// <summary>A running instance was asked, and would reject its new settings.</summary>
     public const string Rejected = "rejected";
 
+    /// <summary>A clone gets other values than its source. No release takes this word.</summary>
+    public const string Differences = "differences";
+
+    /// <summary>The harms of a release.</summary>
     public static IReadOnlyList<string> All { get; } =
     [LockOut, Delete, Others, Secrets, Flags, AsWritten, Reread, Rejected];
 
@@ -42,6 +46,7 @@ public static class Harms
             AsWritten => "Deliver the document as it is written",
             Reread => "Change the other keys too",
             Rejected => "Publish what running services would reject",
+            Differences => "Clone with these differences",
             _ => $"Confirm '{word}'",
         };
 

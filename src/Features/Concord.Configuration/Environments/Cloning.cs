@@ -12,7 +12,8 @@ namespace Concord.Configuration.Environments;
 /// <summary>Drafts a copy of an environment or an application, without what belongs to the original alone.</summary>
 internal static class Cloning
 {
-    public static void Plan(DraftBatch batch, ScopeName from, ScopeName to, ScopeDrafts result)
+    /// <returns>How the effective values of the drafts differ from those of the original.</returns>
+    public static CloneDifferences Plan(DraftBatch batch, ScopeName from, ScopeName to, ScopeDrafts result)
     {
         var state = batch.State;
         if (from.Environment is null != to.Environment is null)
@@ -76,7 +77,14 @@ internal static class Cloning
             copies.Add((head.Path, new(path, copy)));
         }
 
+        if (from.Environment is not null)
+        {
+            var inherited = new InheritedValues(state, new(from.Application, from.Environment), staying);
+            inherited.AddTo(copies, new(to.Application, to.Environment!), result);
+        }
+
         var after = state.With(copies.Select(static one => one.Copy));
+        var differences = new CloneDifferences(state, after, result.Skipped);
         foreach (var (origin, (path, copy)) in copies)
         {
             var document = copy!;
@@ -84,6 +92,7 @@ internal static class Cloning
             {
                 var off = FlagNodes.Scalar("enabled", "false", ScalarKind.Boolean);
                 document = DraftBatch.Naming(path, () => FlagWriter.Put(document, flag, off, state.Checkpoint));
+                differences.Ignore(path, flag);
                 result.Notes.Add(
                     $"The flag '{flag}' is off in {path}, because its audience in {origin} is not copied."
                 );
@@ -96,14 +105,13 @@ internal static class Cloning
         {
             CopyRules(batch, from.Application, to.Application, marks, result);
         }
-        else if (
-            from.Application != to.Application
-            && from.Environment != ConfigNames.DefaultEnvironment
-            && state.IsPublished(from.Application, ConfigNames.DefaultEnvironment)
-        )
+
+        foreach (var (origin, (path, _)) in copies.DistinctBy(static one => one.From.Environment))
         {
-            result.Notes.Add($"The defaults of '{from.Application}' are not copied.");
+            differences.Compare(new(origin.Application, origin.Environment), new(path.Application, path.Environment));
         }
+
+        return differences;
     }
 
     private static void CopyRules(DraftBatch batch, string from, string to, EnvironmentKeys marks, ScopeDrafts result)

@@ -45,12 +45,14 @@ public sealed class ConfigScopes(ConfigStore store)
         ScopeName from,
         ScopeName to,
         DraftingRequest request,
+        bool acceptsDifferences,
         CancellationToken cancellation
     ) =>
         DraftAsync(
             $"cloned from {from}",
             request,
-            (batch, result) => Cloning.Plan(batch, from, to, result),
+            (batch, result) =>
+                Cloning.Plan(batch, from, to, result).Report(result, acceptsDifferences || request.DryRun),
             cancellation
         );
 

@@ -67,7 +67,7 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, bool
     /// <summary>
     /// Groups keys that change together: a list, and a value with the group that it replaces in the other tree.
     /// </summary>
-    private static Func<string, string> UnitsOf(ResolvedView source, ResolvedView target)
+    internal static Func<string, string> UnitsOf(ResolvedView source, ResolvedView target)
     {
         var units = SettingsCopy
             .ListsOf(source.Tree)

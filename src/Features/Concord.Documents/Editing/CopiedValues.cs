@@ -24,7 +24,7 @@ internal static partial class CopiedValues
         Action? checkpoint
     )
     {
-        if (!HasKinds(document) || !HasKinds(source))
+        if (!HasKinds(document))
         {
             return EditLines(document, source, name, set, remove, checkpoint);
         }
@@ -34,7 +34,7 @@ internal static partial class CopiedValues
         var literals = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (key, value) in FlatSettings.Of(source.Parse(name)))
         {
-            if (texts.ContainsKey(key) && (bare.GetValueOrDefault(key) ?? LiteralOf(value)) is { } literal)
+            if (texts.ContainsKey(key) && (bare.GetValueOrDefault(key) ?? LiteralOf(value, source)) is { } literal)
             {
                 SetLiteral(key, literal);
             }
@@ -173,9 +173,11 @@ internal static partial class CopiedValues
     }
 
     /// <summary>Null for a text that no editor would write as something else.</summary>
-    private static string? LiteralOf(ConfigValue value) =>
+    private static string? LiteralOf(ConfigValue value, ConfigDocument source) =>
         value.Kind switch
         {
+            // In a format without types, only these two texts have one.
+            _ when !HasKinds(source) => value.Text is "true" or "false" ? value.Text : null,
             ScalarKind.Null => "null",
             ScalarKind.EmptyObject => "{}",
             ScalarKind.EmptyList => "[]",

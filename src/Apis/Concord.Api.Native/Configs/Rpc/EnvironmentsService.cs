@@ -62,6 +62,7 @@ public sealed class EnvironmentsService(ConfigAccess access) : ConfigEnvironment
                     ScopeOf(request.From, "from"),
                     ScopeOf(request.To, "to"),
                     new(request.Author, request.DryRun),
+                    request.Confirm.Contains(Harms.Differences),
                     context.CancellationToken
                 )
         );

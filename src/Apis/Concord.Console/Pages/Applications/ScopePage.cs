@@ -81,6 +81,7 @@ internal static class ScopePage
                     From = scope,
                     To = copy,
                     Author = request.Author,
+                    Confirm = { PublishForm.Confirmed(visit) },
                 },
                 cancellationToken: visit.Aborted
             ),
