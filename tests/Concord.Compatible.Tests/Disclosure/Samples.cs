@@ -99,7 +99,7 @@ internal static partial class Samples
         RPC Rollouts/GetOutcome {"release":2}
         - RPC Schemas/PutSchema {"application":"other","content":"{\"required\":[\"absent\"]}"}
         RPC Schemas/CheckSchema {"application":"shop","content":"{\"additionalProperties\":{\"enum\":[1]} }"}
-        RPC Schemas/CheckEnvironment {"application":"shop","environment":"prod"}
+        RPC Schemas/CheckEnvironment {"application":"shop","environment":"prod","content":"{\"additionalProperties\":{\"enum\":[1]} }"}
         RPC Schemas/DescribeKeys {"application":"shop","keys":["plain"]}
         - RPC Schemas/DeleteSchema {"application":"other"}
         - RPC SecretKeys/ProtectHistory {"id":{{Shop}},"keys":["password"]}

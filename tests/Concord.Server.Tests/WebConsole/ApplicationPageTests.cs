@@ -43,7 +43,7 @@ public sealed class ApplicationPageTests(RestServer server) : IClassFixture<Rest
         await server.ReleaseAsync("preview/dev", "yaml", "a: 1");
         var page = await _visitor.OpenAsync("clone?app=preview&env=dev");
 
-        page = await _visitor.SubmitAsync(Form(), null, HttpStatusCode.Conflict, ("copy", "test"));
+        page = await _visitor.SubmitAsync(Form(), null, Refused, ("copy", "test"));
         Assert.Matches("host in preview/test is 'chosen'", page.QuerySelector("[role=alert]")!.TextContent);
         page.QuerySelector<IHtmlInputElement>("label.confirm input")!.IsChecked = true;
         await _visitor.SubmitAsync(Form());
