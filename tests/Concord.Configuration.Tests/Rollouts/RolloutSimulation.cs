@@ -493,7 +493,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
 
     private void CheckShares(Rollout stored, Fleet fleet, CanarySet canaries)
     {
-        var importers = fleet.Subscribers.ToLookup(one => _instances.Find(other => other.Id == one.Id)!.Application);
+        // An instance that is still starting cannot be chosen.
+        var importers = fleet
+            .Subscribers.Where(static one => one.Uptake != Uptake.Unreported)
+            .ToLookup(one => _instances.Find(other => other.Id == one.Id)!.Application);
         if (
             importers.Count < 2
             || RolloutStep.Parse(stored.Plan.Steps[stored.Passed]) is not RolloutStep.Share { Percent: < 100 }

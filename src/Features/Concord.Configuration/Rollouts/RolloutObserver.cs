@@ -4,7 +4,6 @@ using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Storage;
-using Concord.Documents.Model;
 using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
 using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
 
