@@ -55,6 +55,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(new ValidateCommand());
         Add(new PlanCommand());
         Add(new ApplyCommand());
+        Add(new PullCommand());
         Add(new MigrateCommand());
         Add(SchemaCommands.Create());
         Add(SecretsCommands.Create());

@@ -34,6 +34,10 @@ internal sealed class ExportCommand : CliCommand
     {
         Description = "With --all: also roles, shares, trust rules and policies, as concord-access.yaml",
     };
+    private readonly Option<bool> _flags = new("--flags")
+    {
+        Description = "With --all or APP: also the documents of feature flags, so that the files manage them",
+    };
     private readonly Option<string?> _to = new("--to")
     {
         HelpName = "DIR",
@@ -54,6 +58,7 @@ internal sealed class ExportCommand : CliCommand
         Add(_target);
         Add(_all);
         Add(_access);
+        Add(_flags);
         Add(_to);
         Add(_release);
         Add(OutputOption.TableOrJson());
@@ -82,7 +87,7 @@ internal sealed class ExportCommand : CliCommand
         if (target?.Contains('/', StringComparison.Ordinal) != true)
         {
             return call.Get(_to) is { Length: > 0 } root && call.Get(_release) is null
-                ? await DirectoryExport.RunAsync(call, target, root, call.Get(_access), stop)
+                ? await DirectoryExport.RunAsync(call, target, root, call.Get(_access), call.Get(_flags), stop)
                 : throw new CommandException(
                     ExitCode.Usage,
                     "Whole applications are exported with --to DIR, and without --release."

@@ -13,7 +13,9 @@ internal sealed class ApplyCommand : CliCommand
 {
     private const int RolloutsPerPage = 200;
 
+    /// <summary>It is required, but in <c>apply --force DIR</c> the parser gives it to the option.</summary>
     private readonly Argument<string> _directory = ConfigDirectory.Argument();
+    private readonly SelectionOptions _selection = new();
     private readonly Option<string> _message = new("--message", "-m")
     {
         HelpName = "TEXT",
@@ -27,9 +29,12 @@ internal sealed class ApplyCommand : CliCommand
     };
     private readonly Option<bool> _prune = PlanCommand.PruneOption();
     private readonly AccessOptions _access = new();
-    private readonly Option<bool> _force = new("--force")
+    private readonly Option<string[]> _force = new("--force")
     {
-        Description = "Overwrite changes that were made by hand. Without it, the exit code is 3",
+        HelpName = "NAME",
+        Description =
+            "Overwrite the changes by hand in APP, APP/ENV or APP/ENV/NAME. Can be repeated. Without a name: all",
+        Arity = ArgumentArity.ZeroOrMore,
     };
     private readonly Option<bool> _review = new("--review")
     {
@@ -39,15 +44,21 @@ internal sealed class ApplyCommand : CliCommand
     private readonly ConfirmOption _confirm = new(
         Harms.LockOut,
         Harms.Delete,
+        Harms.Flags,
         Harms.AsWritten,
         Harms.Reread,
         Harms.Rejected
     );
 
     public ApplyCommand()
-        : base("apply", "Publish a directory as one release, or request one review if that is required.")
+        : base(
+            "apply",
+            "Publish a directory, one release for each environment, and request the reviews that are required."
+        )
     {
+        _directory.Arity = ArgumentArity.ZeroOrOne;
         Add(_directory);
+        _selection.AddTo(this);
         Add(_message);
         Add(_commit);
         Add(_prune);
@@ -59,18 +70,33 @@ internal sealed class ApplyCommand : CliCommand
         Add(new OutputOption(OutputFormat.Table, OutputFormat.Json, OutputFormat.Markdown));
     }
 
-    public override IReadOnlyList<string> Examples { get; } = ["concord apply ./config -m 'Ten percent off'"];
+    public override IReadOnlyList<string> Examples { get; } =
+    ["concord apply ./config -m 'Ten percent off'", "concord apply ./config --env dev -m 'Try a longer timeout'"];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var directory = _access.Read(call, call.Get(_directory));
+        var (root, forced) = (call.Parsed.GetValue(_directory), call.Get(_force) ?? []);
+        if (root is null)
+        {
+            (root, forced) = forced is [.. var names, var last]
+                ? (last, names)
+                : throw new CommandException(
+                    ExitCode.Usage,
+                    "The directory is missing.",
+                    "Write: concord apply DIR -m TEXT"
+                );
+        }
+
+        var directory = _access.Read(call, root);
         var options = new ApplyConfigsRequest
         {
             Author = call.Author,
             Message = call.Get(_message)!,
-            Commit = call.Get(_commit) ?? await GitCommit.OfAsync(call.Get(_directory), call.Host, stop),
+            Commit = call.Get(_commit) ?? await GitCommit.OfAsync(root, call.Host, stop),
             Prune = call.Get(_prune),
-            Force = call.Get(_force),
+            Selection = _selection.Of(call, directory),
+            Force = call.Parsed.GetResult(_force) is { Implicit: false } && forced.Length == 0,
+            Forced = { forced },
             Review = call.Get(_review),
         };
         var access = await _access.PlanAsync(call, directory, stop);
@@ -82,8 +108,9 @@ internal sealed class ApplyCommand : CliCommand
 
         if (access is not { Changes.Count: > 0 })
         {
-            PlanReport.Write(call, await PublishAsync(call, directory, options, access, stop), access);
-            return ExitCode.Ok;
+            var settings = await PublishAsync(call, directory, options, stop);
+            PlanReport.Write(call, settings, access);
+            return settings.Failure is { } failure ? throw failure : ExitCode.Ok;
         }
 
         await CheckAsync(call, directory, options, access, stop);
@@ -93,11 +120,16 @@ internal sealed class ApplyCommand : CliCommand
         try
         {
             await access.WriteAsync(call, Stage.BeforeSettings, stop);
-            result = await PublishAsync(call, directory, options, access, stop);
+            result = await PublishAsync(call, directory, options, stop);
+            if (result.Refusal is { } refusal)
+            {
+                throw refusal;
+            }
+
             await access.WriteAsync(call, Stage.AfterSettings, stop);
             if (access.Changes.Exists(static one => !one.Applied))
             {
-                awaited = await AwaitedAsync(call, directory, result, stop);
+                awaited = await AwaitedAsync(call, directory, options, result, stop);
                 if (awaited is null)
                 {
                     await access.WriteAsync(call, Stage.Last, stop);
@@ -105,7 +137,7 @@ internal sealed class ApplyCommand : CliCommand
             }
 
             isComplete = true;
-            return ExitCode.Ok;
+            return result.Failure is { } blocked ? throw blocked : ExitCode.Ok;
         }
         finally
         {
@@ -118,10 +150,16 @@ internal sealed class ApplyCommand : CliCommand
     private static async Task<string?> AwaitedAsync(
         Invocation call,
         ConfigDirectory directory,
+        ApplyConfigsRequest options,
         ApplyResult result,
         CancellationToken stop
     )
     {
+        if (result.Failure is not null || options.Selection is not { Applications: [], Environments: [] })
+        {
+            return "Removals and weaker policies wait for an apply of the whole directory that leaves nothing out.";
+        }
+
         if (result.Review is { } review)
         {
             return $"Removals and weaker policies wait for review {review}. Apply again when it is published.";
@@ -171,13 +209,14 @@ internal sealed class ApplyCommand : CliCommand
         }
 
         var plan = await PlanCommand.RequestAsync(call, directory, new(options) { DryRun = true }, stop);
-        if (plan.Drift.Count + access.Drift.Count > 0 && !options.Force)
+        // The settings may need the new rights and the stricter policies, so they cannot go without them.
+        if (access.Drift.Count > 0 && !options.Force)
         {
             PlanReport.Write(call, plan, access);
             throw new CommandException(
                 ExitCode.Conflict,
-                "The files would overwrite changes that were made by hand, so nothing is applied.",
-                "Take them over into the files, or overwrite them with --force."
+                "The access files would overwrite changes that were made by hand, so nothing is applied.",
+                "Take them over into the files, or overwrite them with --force. --only settings applies the rest."
             );
         }
 
@@ -187,29 +226,34 @@ internal sealed class ApplyCommand : CliCommand
         }
     }
 
-    /// <param name="access">If it has changes, the caller prints the report of a failure.</param>
+    /// <summary>A person is asked about the harms of each refused part. The other parts are applied by then.</summary>
     private async Task<ApplyResult> PublishAsync(
         Invocation call,
         ConfigDirectory directory,
         ApplyConfigsRequest options,
-        AccessPlan? access,
         CancellationToken stop
     )
     {
+        var result = PlanCommand.NoSettings;
         try
         {
-            return await _confirm.SendAsync(
-                call,
-                given => PlanCommand.RequestAsync(call, directory, new(options) { Confirm = { given.Words } }, stop),
-                stop
-            );
+            return await _confirm.SendAsync(call, SendAsync, stop);
         }
-        catch (ConcordServerException drift) when (drift.Detail.Field == "force" && access?.Changes.Count is null or 0)
+        catch (Exception e) when (e is CommandException or ConcordServerException && result.Parts.Count > 0)
         {
-            // The plan has the keys and the reasons.
-            var plan = await PlanCommand.RequestAsync(call, directory, new(options) { DryRun = true }, stop);
-            PlanReport.Write(call, plan, access);
+            // The report must show what an earlier call has applied.
+            PlanReport.Write(call, result, access: null);
             throw;
+        }
+
+        async Task<ApplyResult> SendAsync(Confirmed given)
+        {
+            var request = new ApplyConfigsRequest(options) { Confirm = { given.Words } };
+            result = (await PlanCommand.RequestAsync(call, directory, request, stop)).After(result);
+            var unconfirmed = result.Parts.FirstOrDefault(one =>
+                one.Cause?.Detail.Confirm.Except(given.Words).Any() is true
+            );
+            return unconfirmed is not null && Question.CanAsk(call) ? throw unconfirmed.Cause! : result;
         }
     }
 }

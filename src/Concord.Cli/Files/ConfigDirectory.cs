@@ -36,7 +36,8 @@ internal sealed class ConfigDirectory
         try
         {
             Access = withAccess && AccessReader.FilesIn(root) is [_, ..] files ? AccessReader.Read(files) : null;
-            var manifest = withSettings ? Manifest.Read(root).Applications : [];
+            Manifest = withSettings ? Manifest.Read(root) : new();
+            var manifest = Manifest.Applications;
             var folders = Entries(root).Where(one => withSettings && Directory.Exists(one));
             var found = folders.Select(folder => Read(folder, manifest)).ToList();
 
@@ -46,11 +47,7 @@ internal sealed class ConfigDirectory
                 .. found,
                 .. manifest
                     .ExceptBy(found.Select(static one => one.Name), static one => one.Key)
-                    .Select(static one => new V1.ApplicationBundle
-                    {
-                        Name = one.Key,
-                        Stamp = one.Value.Exported ?? "",
-                    }),
+                    .Select(static one => Bundle(one.Key, one.Value)),
             ];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -83,6 +80,8 @@ internal sealed class ConfigDirectory
     /// <summary>Null without access files.</summary>
     public AccessSet? Access { get; }
 
+    public Manifest Manifest { get; }
+
     public string Root { get; }
 
     public int Count => _sources.Count;
@@ -110,11 +109,19 @@ internal sealed class ConfigDirectory
             )
             .Order(StringComparer.Ordinal);
 
+    private static V1.ApplicationBundle Bundle(string name, ManifestEntry entry) =>
+        new()
+        {
+            Name = name,
+            Stamp = entry.Exported ?? "",
+            Known = { entry.Known ?? [] },
+        };
+
     private V1.ApplicationBundle Read(string folder, SortedDictionary<string, ManifestEntry> manifest)
     {
         var name = Path.GetFileName(folder).ToLowerInvariant();
         var entry = manifest.GetValueOrDefault(name) ?? new();
-        var application = new V1.ApplicationBundle { Name = name, Stamp = entry.Exported ?? "" };
+        var application = Bundle(name, entry);
         var schema = Path.Join(folder, SchemaFile);
         foreach (var environment in Entries(folder).Where(one => one != schema))
         {

@@ -2,16 +2,19 @@ using Concord.Cli.AccessFiles;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
 using Concord.Documents.Model;
+using Bulk = Concord.Configuration.Bulk;
 using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.Files;
 
-internal sealed record ExportedDirectory(List<string> Files, List<string> Removed);
+/// <param name="SkippedFlags">The documents of flags that got no file.</param>
+internal sealed record ExportedDirectory(List<string> Files, List<string> Removed, List<string> SkippedFlags);
 
 /// <summary>Writes or refreshes a <see cref="ConfigDirectory"/>. Files that the server never had stay.</summary>
-internal sealed class DirectoryExport(string root)
+internal sealed class DirectoryExport(string root, bool withFlags)
 {
-    private readonly ExportedDirectory _done = new([], []);
+    private readonly ExportedDirectory _done = new([], [], []);
+    private readonly DirectoryLayout _layout = new(root);
 
     /// <param name="application">Null exports all.</param>
     public static async Task<ExitCode> RunAsync(
@@ -19,6 +22,7 @@ internal sealed class DirectoryExport(string root)
         string? application,
         string root,
         bool withAccess,
+        bool withFlags,
         CancellationToken stop
     )
     {
@@ -36,7 +40,7 @@ internal sealed class DirectoryExport(string root)
         }
 
         var (access, stamps) = withAccess ? await AccessExport.ReadAsync(call, root, stop) : default;
-        var done = new DirectoryExport(root).Write(export, access, stamps);
+        var done = new DirectoryExport(root, withFlags).Write(export, access, stamps);
         if (call.WantsJson)
         {
             call.WriteJson(done, OutputJson.Pretty.ExportedDirectory);
@@ -45,6 +49,10 @@ internal sealed class DirectoryExport(string root)
         {
             done.Removed.ForEach(file => call.Screen.Line($"Removed {Visible.Of(file)}."));
             call.Screen.Line($"Exported {done.Files.Count} {(done.Files.Count == 1 ? "file" : "files")} to {root}.");
+            if (done.SkippedFlags.Count > 0)
+            {
+                call.Screen.Line("Feature flags stay with 'concord flag'. To manage them in the files, add --flags.");
+            }
         }
 
         return ExitCode.Ok;
@@ -60,16 +68,23 @@ internal sealed class DirectoryExport(string root)
         {
             Directory.CreateDirectory(root);
             var manifest = Manifest.Read(root);
-            foreach (
-                var application in export.Applications.Where(one =>
-                    one.Documents.Count > 0 || manifest.Applications.ContainsKey(one.Name)
-                )
-            )
+            var selection = new Bulk.FileSelection([], [], manifest.Ignore ?? []);
+            foreach (var application in export.Applications)
             {
-                manifest.Applications[application.Name] = Write(application);
+                var count = _done.Files.Count;
+                var entry = Write(application, selection);
+                if (_done.Files.Count > count || manifest.Applications.ContainsKey(application.Name))
+                {
+                    manifest.Applications[application.Name] = entry;
+                }
             }
 
-            export.Deleted.SelectMany(id => FilesOf(id.ToRecord())).ToList().ForEach(Remove);
+            export
+                .Deleted.Select(static id => id.ToRecord())
+                .Where(path => !selection.Ignores(PathOf(path)))
+                .SelectMany(_layout.FilesOf)
+                .ToList()
+                .ForEach(Remove);
             if (access is not null)
             {
                 Save(Path.Join(root, AccessReader.FileName), access);
@@ -77,7 +92,7 @@ internal sealed class DirectoryExport(string root)
             }
 
             // It comes last, because its stamps say that the files have everything up to them.
-            manifest.Write(root);
+            File.WriteAllText(Path.Join(root, Manifest.FileName), manifest.ToText());
             return _done;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -86,54 +101,42 @@ internal sealed class DirectoryExport(string root)
         }
     }
 
-    private ManifestEntry Write(V1.ApplicationBundle application)
+    private static ConfigPath PathOf(ConfigurationPath path) =>
+        ConfigPath.Find(path.ToString()) ?? throw DirectoryLayout.Unsafe(path.ToString());
+
+    private ManifestEntry Write(V1.ApplicationBundle application, Bulk.FileSelection selection)
     {
-        var references = new Dictionary<string, string>();
+        var entry = new ManifestEntry(application.Stamp);
         foreach (var bundled in application.Documents)
         {
             var (path, document) = (bundled.Id.ToRecord(), bundled.Document.ToRecord());
-            var present = FilesOf(path);
-            var file = present.Find(one => DocumentFormats.FromExtension(Path.GetExtension(one)) == document.Format)
-                ?? Path.Join(
-                    Folder(path.Application, path.Environment),
-                    path.LocalName + DocumentFormats.ExtensionOf(document.Format)
-                );
+            var present = _layout.FilesOf(path);
+            if (selection.Ignores(PathOf(path)))
+            {
+                continue;
+            }
+
+            // With a file, every 'concord flag on' would be drift.
+            if (Bulk.Unmanaged.IsFlags(PathOf(path)) && !withFlags && present.Count == 0)
+            {
+                _done.SkippedFlags.Add(path.ToString());
+                continue;
+            }
+
+            var file = _layout.FileFor(path, document.Format);
             Save(file, document.Content);
             present.FindAll(one => one != file).ForEach(Remove);
-            if (document.KeepsReferences is true || document.Content.Contains("${", StringComparison.Ordinal))
-            {
-                references[$"{path.Environment}/{path.LocalName}"] = document.KeepsReferences is true ? "keep" : "fill";
-            }
+            entry = DirectoryLayout.WithReferences(entry, path, document);
         }
 
-        if (application.HasSchema)
+        if (!application.HasSchema || application.Documents.Count == 0 || selection.IgnoresSchema(application.Name))
         {
-            Save(Path.Join(Folder(application.Name), ConfigDirectory.SchemaFile), application.Schema);
+            return entry;
         }
 
-        return new(application.Stamp, references.Count > 0 ? references : null);
+        Save(_layout.SchemaOf(application.Name), application.Schema);
+        return entry with { Known = application.Known.Count > 0 ? new(application.Known) : null };
     }
-
-    private List<string> FilesOf(ConfigurationPath path) =>
-        path.LocalName.AsSpan().ContainsAny(Path.GetInvalidFileNameChars()) ? throw Unsafe(path.ToString())
-        : Folder(path.Application, path.Environment) is var folder && Directory.Exists(folder)
-            ?
-            [
-                .. Directory
-                    .EnumerateFiles(folder)
-                    .Where(file =>
-                        Path.GetFileNameWithoutExtension(file) == path.LocalName
-                        && DocumentFormats.FromExtension(Path.GetExtension(file)) != DocumentFormat.Unspecified
-                    ),
-            ]
-        : [];
-
-    private string Folder(params string[] names) =>
-        names.All(ConfigNames.IsName) ? Path.Join([root, .. names]) : throw Unsafe(string.Join('/', names));
-
-    /// <summary>The names come from a server, so they must not lead out of the directory.</summary>
-    private static CommandException Unsafe(string name) =>
-        new(ExitCode.Failure, $"'{name}' cannot be the name of a file.");
 
     private void Save(string file, string content)
     {

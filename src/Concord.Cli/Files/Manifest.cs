@@ -1,38 +1,61 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Concord.Configuration.Bulk;
+using Concord.Documents.Model;
 
 namespace Concord.Cli.Files;
 
 /// <param name="Exported">The stamp of its last export.</param>
 /// <param name="References">keep or fill, by ENV/NAME.</param>
-internal sealed record ManifestEntry(string? Exported = null, Dictionary<string, string>? References = null);
+internal sealed record ManifestEntry(string? Exported = null, Dictionary<string, string>? References = null)
+{
+    /// <summary>The stamps of single files, by ENV/NAME or "schema.json". A pull writes them.</summary>
+    public SortedDictionary<string, string>? Known { get; init; }
+}
 
 /// <summary>The optional file that says what the documents of a directory cannot say themselves.</summary>
-internal sealed record Manifest(int Version, SortedDictionary<string, ManifestEntry> Applications)
+internal sealed record Manifest
 {
     public const string FileName = "concord.json";
 
+    // People write the file for its patterns alone. Reading JSON keeps the default only of a property with a setter.
+    public int Version { get; set; } = 1;
+
+    public SortedDictionary<string, ManifestEntry> Applications { get; set; } = [];
+
     /// <summary>The stamps of the exported policies and trust rules, by a name such as "policy */prod".</summary>
     public SortedDictionary<string, string>? Access { get; init; }
+
+    /// <summary>Patterns of the configurations that the directory does not manage, such as "*/pr-*".</summary>
+    public List<string>? Ignore { get; init; }
 
     public static Manifest Read(string root)
     {
         var file = Path.Join(root, FileName);
         if (!File.Exists(file))
         {
-            return new(1, []);
+            return new();
         }
 
         try
         {
-            return
+            var read =
                 JsonSerializer.Deserialize(File.ReadAllText(file), ManifestJson.Default.Manifest)
                     is { Version: 1 } manifest
+                && manifest.Ignore?.Contains(null!) != true
                 && manifest.Applications.Values.All(static one =>
-                    one is not null && (one.References ?? []).Values.All(static word => word is "keep" or "fill")
+                    one is not null
+                    && one.Known?.ContainsValue(null!) != true
+                    && (one.References ?? []).Values.All(static word => word is "keep" or "fill")
                 )
-                ? manifest
-                : throw Invalid("it needs version 1, an object for each application, and 'keep' or 'fill'");
+                    ? manifest
+                    : throw Invalid("it needs version 1, an object for each application, and 'keep' or 'fill'");
+            read.Ignore?.ForEach(static pattern => PathPattern.Parse(pattern, "ignore"));
+            return read;
+        }
+        catch (ConfigException e)
+        {
+            throw new CommandException(ExitCode.Usage, $"'{file}', in 'ignore': {e.Error.Message}", e.Error.Remedy);
         }
         catch (JsonException e)
         {
@@ -43,11 +66,7 @@ internal sealed record Manifest(int Version, SortedDictionary<string, ManifestEn
             new(ExitCode.Usage, $"'{file}' is not valid: {reason}.", "Correct it, or delete it and export again.");
     }
 
-    public void Write(string root) =>
-        File.WriteAllText(
-            Path.Join(root, FileName),
-            JsonSerializer.Serialize(this, ManifestJson.Default.Manifest) + "\n"
-        );
+    public string ToText() => JsonSerializer.Serialize(this, ManifestJson.Default.Manifest) + "\n";
 }
 
 [JsonSourceGenerationOptions(

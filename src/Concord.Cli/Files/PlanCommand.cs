@@ -11,6 +11,7 @@ internal sealed class PlanCommand : CliCommand
 {
     private readonly Argument<string> _directory = ConfigDirectory.Argument();
     private readonly Option<bool> _prune = PruneOption();
+    private readonly SelectionOptions _selection = new();
     private readonly AccessOptions _access = new();
     private readonly Option<bool> _exitCode = new("--exit-code")
     {
@@ -21,6 +22,7 @@ internal sealed class PlanCommand : CliCommand
         : base("plan", "Show what applying a directory would change, and which manual changes it would overwrite.")
     {
         Add(_directory);
+        _selection.AddTo(this);
         Add(_prune);
         _access.AddTo(this);
         Add(_exitCode);
@@ -59,7 +61,11 @@ internal sealed class PlanCommand : CliCommand
         try
         {
             var request = new ApplyConfigsRequest(options) { Applications = { directory.Applications } };
-            return ApplyResult.Of(await call.PatientClient.Bulk.ApplyConfigsAsync(request, cancellationToken: stop));
+            var result = ApplyResult.Of(
+                await call.PatientClient.Bulk.ApplyFilesAsync(request, cancellationToken: stop)
+            );
+            call.Source = result.Failure is { } failure ? directory.SourceOf(ErrorReport.Of(failure).Path) : null;
+            return result;
         }
         catch (ConcordServerException refused)
         {
@@ -70,16 +76,22 @@ internal sealed class PlanCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
+        var directory = _access.Read(call, call.Get(_directory));
         var options = new ApplyConfigsRequest
         {
+            Selection = _selection.Of(call, directory),
             Author = call.Author,
             DryRun = true,
             Prune = call.Get(_prune),
         };
-        var directory = _access.Read(call, call.Get(_directory));
         var access = await _access.PlanAsync(call, directory, stop);
         var plan = await RequestAsync(call, directory, options, stop);
         PlanReport.Write(call, plan, access);
+        if (plan.Refusal is { } refusal)
+        {
+            throw refusal;
+        }
+
         if (!call.Get(_exitCode))
         {
             return ExitCode.Ok;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Concord.Cli.AccessFiles;
 using Concord.Cli.Config;
+using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
 
@@ -10,7 +11,7 @@ namespace Concord.Cli.Files;
 internal static class PlanReport
 {
     /// <summary>A comment on GitHub has at most 65,536 characters.</summary>
-    private const int ChangesCharacters = 42_000;
+    private const int ChangesCharacters = 35_000;
 
     private const int NotesCharacters = 7_000;
     private const int LineCharacters = 500;
@@ -48,6 +49,11 @@ internal static class PlanReport
         foreach (var drift in plan.Drift)
         {
             call.Screen.Line(new Ink("drift: ", Palette.Warning), Describe(drift));
+        }
+
+        foreach (var line in PartLines(plan).Concat(KeptLines(plan)))
+        {
+            call.Screen.Line(line);
         }
 
         call.Screen.Line(Ink.Strong(Summary(plan, access)));
@@ -100,9 +106,10 @@ internal static class PlanReport
                 }
             );
         screen.Line($"### Concord\n\n{Summary(plan, access)}");
+        WriteBlock(screen, "Parts", "text", PartLines(plan).Concat(KeptLines(plan)), NotesCharacters);
         WriteBlock(
             screen,
-            "Drift: `apply` overwrites it only with `--force`",
+            "Drift: `concord pull` merges it into the files",
             "text",
             plan.Drift.Select(Describe),
             NotesCharacters
@@ -158,6 +165,36 @@ internal static class PlanReport
         }
     }
 
+    /// <summary>What happens to each part. The summary says all about a single one that is applied.</summary>
+    private static IEnumerable<string> PartLines(ApplyResult plan) =>
+        from part in plan.Parts is [{ Cause: null }] ? [] : plan.Parts
+        let outcome = part switch
+        {
+            { Cause: not null } => part.State,
+            { Review: { } review } => $"review {review}",
+            { Release: { } release } => $"release {release}",
+            { State: AppliedPart.Published } => "stored",
+            _ => part.NeedsReview ? "needs a review" : "at once",
+        }
+        from line in (string[])[$"{outcome}: {Some(part.Paths)}", .. Reasons(part.Error)]
+        select Visible.Of(line);
+
+    private static IEnumerable<string> Reasons(ErrorJson? error) =>
+        error is null
+            ? []
+            : $"{error.Message}\n{error.Remedy}".TrimEnd().Split('\n').Select(static line => $"  {line}");
+
+    /// <summary>Somebody who has deleted the line of a secret must learn that this does not remove it.</summary>
+    private static IEnumerable<string> KeptLines(ApplyResult plan) =>
+        plan.KeptSecrets.Count == 0
+            ? []
+            :
+            [
+                Visible.Of(
+                    $"Secrets that the files lack stay: {Some(plan.KeptSecrets)}. 'concord config unset' removes one."
+                ),
+            ];
+
     private static IEnumerable<string> Notes(ApplyResult plan) =>
         plan.Unmanaged.Count == 0
             ? plan.Warnings
@@ -203,16 +240,21 @@ internal static class PlanReport
 
     private static string Summary(ApplyResult plan)
     {
-        return plan.Items.Count == 0
+        return plan is { Items: [], Parts: [] }
             ? "No changes."
             : $"Files: {Count(ChangeKind.Added)} new, {Count(ChangeKind.Changed)} changed, "
                 + $"{Count(ChangeKind.Removed)} deleted."
                 + plan switch
                 {
+                    { Parts: not [{ Cause: null }] } =>
+                        $" Parts: {string.Join(", ", plan.Parts.CountBy(static one => one.State).Select(Tally))}.",
                     { Release: { } release } => $" Release {release} is published.",
                     { Review: { } review } => $" Not published yet: see 'concord review show {review}'.",
                     _ => plan.NeedsReview ? " A policy requires a review." : "",
                 };
+
+        static string Tally(KeyValuePair<string, int> parts) =>
+            $"{parts.Value} {(parts.Key == AppliedPart.InReview ? "in review" : parts.Key)}";
 
         int Count(ChangeKind kind) => plan.Items.Count(one => one.Kind == kind);
     }

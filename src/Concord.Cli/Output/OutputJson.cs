@@ -65,6 +65,7 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(EnvironmentKeysJson))]
 [JsonSerializable(typeof(ValidationJson))]
 [JsonSerializable(typeof(ExportedDirectory))]
+[JsonSerializable(typeof(PullResult))]
 [JsonSerializable(typeof(ShareList))]
 [JsonSerializable(typeof(ShareResult))]
 [JsonSerializable(typeof(InstanceList))]

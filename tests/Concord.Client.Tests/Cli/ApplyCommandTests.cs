@@ -126,27 +126,27 @@ public sealed class ApplyCommandTests : TeamTest
     }
 
     [Fact]
-    public async Task A_protected_change_becomes_one_review_which_later_files_replace()
+    public async Task A_protected_change_becomes_a_review_which_later_files_replace()
     {
         await RunAsync("policy set */prod --approvals 1");
         await RunAsync("role grant-config r read *");
         Write(Prod, "a=```");
         Write("mall/dev/application.yaml", "a: 1");
         Assert.Matches(
-            @"(?s)requires a review.*````diff.*\n\+ a  ```\n",
+            @"(?s)needs a review: shop/prod.*````diff.*\n\+ a  ```\n",
             await RunAsync("plan DIR -o markdown", user: "alice")
         );
         await RunAsync(Apply, 6, "alice");
         await RunAsync("role grant-config r edit *");
 
-        Assert.Matches("review show 1", await RunAsync(Apply, user: "alice"));
-        Assert.Matches("review show 1", await RunAsync(Apply, user: "alice"));
+        Assert.Matches("review 2: shop/prod", await RunAsync(Apply, user: "alice"));
+        Assert.Matches("review 2: shop/prod", await RunAsync(Apply, user: "alice"));
         Directory.Delete(PathOf("mall"), recursive: true);
         Write(Prod, "a=1");
-        Assert.Matches("review show 2", await RunAsync($"{Apply} --commit abc", user: "alice"));
+        Assert.Matches("review show 3", await RunAsync($"{Apply} --commit abc", user: "alice"));
 
-        await RunAsync("review approve 2");
-        await RunAsync("review publish 2");
+        await RunAsync("review approve 3");
+        await RunAsync("review publish 3");
         Assert.Matches("commit abc", await RunAsync("config show 1"));
         Write(Prod, "a=2");
         Assert.DoesNotMatch("drift", await RunAsync("plan DIR --exit-code", 7));

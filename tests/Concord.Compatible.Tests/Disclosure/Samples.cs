@@ -28,6 +28,8 @@ internal static partial class Samples
         - RPC Approvals/GetRequirements {"targets":[{{Shop}}]}
         RPC Audit/ListAudit
         RPC BulkConfigs/ApplyConfigs {"applications":[{"name":"shop","documents":[{"id":{{Shop}},"document":{{Plain}} }]}],"prune":true,"force":true,"dryRun":true}
+        RPC BulkConfigs/ApplyFiles {"applications":[{"name":"shop","documents":[{"id":{{Shop}},"document":{{Plain}} }]}],"prune":true,"force":true,"dryRun":true}
+        RPC BulkConfigs/PullFiles {"applications":[{"name":"shop"}]}
         - RPC BulkConfigs/PutDrafts {"documents":[{"id":{{Shop}},"document":{{Plain}} }],"dryRun":true}
         RPC Configs/ListConfigurations {"application":"shop"}
         RPC Configs/ListConfigurations {"application":"shop-xxap"}

@@ -293,6 +293,21 @@ internal static class WaysInData
             },
             DryRun = true,
         }),
+        ["concord.v1.BulkConfigs/ApplyFiles"] = ("rep", static _ => new ApplyConfigsRequest
+        {
+            Applications =
+            {
+                new ApplicationBundle { Name = "shop", Documents = { ShopFile } },
+            },
+            DryRun = true,
+        }),
+        ["concord.v1.BulkConfigs/PullFiles"] = ("rep", static _ => new PullFilesRequest
+        {
+            Applications =
+            {
+                new ApplicationBundle { Name = "shop", Documents = { ShopFile } },
+            },
+        }),
         ["concord.v1.Schemas/GetSchema"] = ("rep", static _ => new GetSchemaRequest { Application = "shop" }),
         ["concord.v1.Schemas/CheckSchema"] = ("rep", static _ => new CheckSchemaRequest { Application = "shop" }),
         ["concord.v1.Schemas/CheckEnvironment"] = ("rep", static _ => new CheckEnvironmentRequest

@@ -1,3 +1,5 @@
+using System.Collections.ObjectModel;
+using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
@@ -12,7 +14,34 @@ public sealed record ApplicationFiles(string Name, IReadOnlyList<ConfigFile> Fil
 {
     public const string SchemaFile = "schema.json";
 
+    /// <summary>The stamps of single files that know more than the export, by <c>ENV/NAME</c> or <c>schema.json</c>.</summary>
+    public IReadOnlyDictionary<string, string> Known { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
     public string SchemaPath => $"{Name}/{SchemaFile}";
+
+    internal static void RequireSeparate(IEnumerable<ApplicationFiles> applications)
+    {
+        var names = new HashSet<string>();
+        if (
+            applications.FirstOrDefault(one =>
+                !names.Add(one.Name) || one.Files.Any(file => file.Path.Application != one.Name)
+            ) is
+            { } mixed
+        )
+        {
+            throw Refusal.Invalid(
+                $"'{mixed.Name}' is listed twice, or has documents of another application.",
+                "applications",
+                "List each application once, with its own documents."
+            );
+        }
+    }
+
+    /// <summary>Two checkouts of a schema may differ in their line ends.</summary>
+    internal bool HasSchemaOf(StoredSchema? stored) =>
+        Schema is null || stored is null
+            ? Schema is null && stored is null
+            : ConfigDocument.WithLineFeeds(Schema) == ConfigDocument.WithLineFeeds(stored.Content);
 
     /// <exception cref="ConfigException">The schema is not valid.</exception>
     internal StoredSchema? ToSchema(string author, DateTimeOffset time)

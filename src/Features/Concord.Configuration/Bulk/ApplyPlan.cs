@@ -1,17 +1,17 @@
+using Concord.Configuration.Approvals;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
+using Concord.Configuration.Releases.Impacts;
+using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
-using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
-using Concord.Mvcc;
-using Concord.Mvcc.Auth;
-using Concord.Protocol.V1;
+using Harms = Concord.Protocol.V1.Harms;
 
 namespace Concord.Configuration.Bulk;
 
-/// <summary>Compares files with one state of the store. It needs only the right to read.</summary>
+/// <summary>Divides what the files change into parts, and checks each part against one state of the store.</summary>
 internal sealed class ApplyPlan
 {
     private readonly DraftBatch _batch;
@@ -19,120 +19,87 @@ internal sealed class ApplyPlan
     private readonly ApplyRequest _request;
     private readonly Actor _actor;
     private readonly DateTimeOffset _time;
-    private readonly List<DocumentChange> _changes = [];
-    private readonly Dictionary<string, StoredSchema?> _schemas = [];
-    private readonly List<ApplyItem> _schemaItems = [];
-    private readonly List<Drift> _drift = [];
-    private readonly List<string> _unmanaged = [];
-    private readonly List<string> _warnings = [];
+    private readonly ChangePipeline _pipeline;
+    private readonly InstanceCensus? _census;
+    private readonly FileComparison _files;
+    private readonly Dictionary<string, SchemaChange> _schemas;
+    private readonly HashSet<string> _freezes = [];
 
-    /// <summary>New <see cref="AppliedVersions"/> outside the release.</summary>
-    private readonly List<(Operation Write, IReadOnlyList<RequiredRight> Rights)> _matched = [];
+    /// <summary>The changed documents that this call leaves as they are.</summary>
+    private readonly HashSet<ConfigPath> _stopped = [];
 
-    /// <summary>Drafts of earlier files, whose change was taken back before its review ended.</summary>
-    private readonly List<ConfigPath> _outdatedDrafts = [];
-
-    /// <summary>The configurations that are being rolled out, by application.</summary>
-    private readonly ILookup<string, ConfigPath> _staged;
-
-    /// <summary>Those that the files contradict. Their rollouts must end first.</summary>
-    private readonly Dictionary<ConfigPath, ApplyItem> _contradicted = [];
-
-    public ApplyPlan(DraftBatch batch, ApplyRequest request, Actor actor, DateTimeOffset time)
+    public ApplyPlan(
+        DraftBatch batch,
+        ApplyRequest request,
+        Actor actor,
+        DateTimeOffset time,
+        ChangePipeline pipeline,
+        InstanceCensus? census
+    )
     {
-        (_batch, _state, _request, _actor, _time) = (batch, batch.State, request, actor, time);
-        _staged = _state.StagedPaths().Where(_state.Rights.MayRead).ToLookup(static path => path.Application);
-        foreach (var application in request.Applications)
-        {
-            _state.Rights.RequireSome(application.Name, null);
-            var stamp = ExportStamp.Read(_state, application.Stamp);
-            CompareDocuments(application, stamp);
-            CompareSchema(application, stamp.SchemaTime);
-        }
+        (_batch, _state, _request, _actor) = (batch, batch.State, request, actor);
+        (_time, _pipeline, _census) = (time, pipeline, census);
+        _files = new(batch, request, time);
+        _schemas = _files.Schemas.Where(static one => one.IsReady).ToDictionary(static one => one.Application);
 
-        PublishPlanner.CheckCount(_changes.Count);
-        var ordered = _changes
-            .OrderBy(static one => one.Path.Text, StringComparer.Ordinal)
-            .ToBoundedList(
-                static one => Math.Max(one.Draft?.Characters ?? 0, one.Before?.Content.Length ?? 0),
-                "Apply the change in several parts."
-            );
-        Change = new(actor, ChangeKind.Publish, ordered) { Schemas = _schemas };
+        var dependencies = new Dependencies(ContextOf(new(_files.Changes, [.. _schemas.Values]), isDryRun: true));
+        var groups = _files
+            .Changes.GroupBy(one => dependencies.GroupOf(one.Path))
+            .ToLookup(static group => group.All(static one => one.IsReady));
+        _stopped.UnionWith(groups[false].SelectMany(static group => group).Select(static one => one.Path));
+        List<ApplyPart> ready = [.. Divide(groups[true]).Select(Check)];
+        var carried = ready.SelectMany(static part => part.Schemas).Select(static one => one.Application);
+        var alone = _schemas.Values.ExceptBy(carried, static one => one.Application).ToList();
+        Parts =
+        [
+            .. _files.Schemas.Where(static one => !one.IsReady).Select(Stopped),
+            .. alone.Count > 0 ? [new ApplyPart([], alone)] : (ApplyPart[])[],
+            .. ready,
+            .. groups[false].Where(static group => group.Any(static one => one.IsSelected)).Select(Stopped),
+        ];
     }
 
-    /// <summary>It may have no documents.</summary>
-    public ChangeSet Change { get; }
+    /// <summary>Those that need no review are not yet combined into releases.</summary>
+    public IReadOnlyList<ApplyPart> Parts { get; }
 
-    /// <summary>For the audit log.</summary>
-    public string Detail =>
-        string.Join(
-            "; ",
-            _schemaItems
-                .Select(static one => one.Path)
-                .Prepend($"applied {_request.Commit}".TrimEnd())
-                .Concat(_drift.Count > 0 ? ["drift overwritten"] : [])
+    public Bookkeeping Bookkeeping => _files.Bookkeeping;
+
+    /// <summary>All that is valid and could be applied. A dry run also shows what overwriting drift would do.</summary>
+    public ChangeContext Whole =>
+        field ??= ContextOf(
+            ApplyPart.Together([
+                .. Parts.Where(one => one.State == PartState.Planned || (_request.DryRun && OnlyDrifts(one))),
+            ]),
+            isDryRun: true
         );
 
-    public ApplyReport Report(ChangeContext context)
+    /// <summary>It has no parts and no impact yet.</summary>
+    public ApplyReport Report()
     {
-        var differences = context.Differences.ToLookup(static one => one.Path, SecretDiffs.Masked);
-        var documents = Change.Documents.Select(one => new ApplyItem(
-            one.Path.Text,
-            KindOf(one.Before, one.After),
-            [.. differences[one.Path]]
-        ));
-        var violations = _schemas
-            .Where(static one => one.Value is not null)
-            .SelectMany(one => ConfigSchemas.Check(context.After, one.Key, one.Value!.Compile()).Violations)
+        var shown = _files.Changes.FindAll(static one => one is { IsSelected: true, Error: null });
+        var differences = ContextOf(new(shown, []), isDryRun: true)
+            .Differences.ToLookup(static one => one.Path, SecretDiffs.Masked);
+        var schemas = _files.Schemas.FindAll(static one => (one.Before ?? one.After) is not null);
+        var violations = Whole
+            .Change.Schemas.Where(static one => one.Value is not null)
+            .SelectMany(one => ConfigSchemas.Check(Whole.After, one.Key, one.Value!.Compile()).Violations)
             .Select(static one => $"The new schema is violated: {one}.");
         return new(
-            [.. documents, .. _contradicted.Values, .. _schemaItems],
-            _drift,
-            _unmanaged,
-            [.. Unlisted().Concat(violations).Concat(_warnings).Take(ConfigLimits.ProblemsListed)]
-        );
-    }
-
-    /// <summary>Checks that the plan may be carried out, and adds all writes but the release to the batch.</summary>
-    public void Write(bool asDrafts)
-    {
-        if (_drift.Count > 0 && !_request.Force)
+            [
+                .. shown.Select(one => new ApplyItem(
+                    one.Path.Text,
+                    KindOf(one.Change.Before, one.Change.After),
+                    [.. differences[one.Path]]
+                )),
+                .. schemas.Select(static one => new ApplyItem(one.Path, KindOf(one.Before, one.After), [])),
+            ],
+            [.. shown.SelectMany(static one => one.Drift), .. schemas.Select(static one => one.Drift).OfType<Drift>()],
+            _files.WithoutFile,
+            [.. _freezes.Concat(violations).Concat(_files.Warnings).Take(ConfigLimits.ProblemsListed)]
+        )
         {
-            throw Refusal.Of(
-                ConfigErrorCode.Conflict,
-                $"This would overwrite changes that the files lack: {Refusal.Some(_drift.ConvertAll(NameOf))}.",
-                "Take releases over with 'concord config export --all --to DIR', and have drafts published or "
-                    + "discarded first. --force overwrites both.",
-                "force"
-            );
-        }
-
-        RolloutPolicy.RequireNoRollout(
-            _state,
-            _contradicted.Keys.Select(static one => new Scope(one.Application, one.Environment))
-        );
-        foreach (var change in Change.Documents)
-        {
-            _batch.RequireEdit(change.Path);
-            ConfigDrafts.CheckEnvironmentLimit(_state, change.Path, ConfigLimits.EnvironmentsPerApplication);
-            if (asDrafts && Content(change.Draft!.Record) != Content(_state.Draft(change.Path)?.Record))
-            {
-                _batch.Write(change.Path, change.Draft.Record);
-            }
-        }
-
-        foreach (var (application, schema) in _schemas)
-        {
-            _batch.WriteSchema(application, schema);
-        }
-
-        _outdatedDrafts.ForEach(path => _batch.Write(path, null));
-        _matched.ForEach(one => _batch.Add(new([], [one.Write], []), one.Rights));
-
-        static (ConfigDocument?, long?, string?) Content(DraftRecord? draft) =>
-            (draft?.Document, draft?.BaseRelease, draft?.Commit);
-
-        static string NameOf(Drift drift) => $"{drift.Path} by {ConfigNames.Shorten(drift.Author)}";
+            KeptSecrets = _files.KeptSecrets,
+        };
     }
 
     private static KeyChangeKind KindOf(object? before, object? after) =>
@@ -140,211 +107,183 @@ internal sealed class ApplyPlan
         : after is null ? KeyChangeKind.Removed
         : KeyChangeKind.Changed;
 
-    private static string? SchemaText(string? text) => text is null ? null : ConfigDocument.WithLineFeeds(text);
+    private static IEnumerable<Scope> ScopesOf(IEnumerable<FileChange> changes) =>
+        changes.Select(static one => Dependencies.ScopeOf(one.Path)).Distinct();
 
-    private void CompareDocuments(ApplicationFiles application, ExportStamp stamp)
-    {
-        var paths = application.Files.Select(file => _state.Spelled(file.Path)).ToList();
-        paths.ForEach(_state.Rights.RequireRead);
-        DraftBatch.RequireDistinct(_state, paths);
-        var desired = paths
-            .Zip(application.Files)
-            .ToDictionary(
-                static one => one.First,
-                ConfigDocument? (one) => DraftBatch.Naming(one.First, () => Prepare(one.First, one.Second.Document))
-            );
-        foreach (
-            var head in _state
-                .AllHeads(application.Name)
-                .Where(one => !desired.ContainsKey(one.Path) && _state.Rights.MayRead(one.Path))
-        )
+    private static ApplyPart Stopped(SchemaChange schema) =>
+        new([], [schema])
         {
-            if (_request.Prune || head.Removed)
+            State = schema.Error is null ? PartState.Blocked : PartState.Refused,
+            Error = schema.Error ?? DriftError([schema.Drift!]),
+        };
+
+    private static ApplyPart Stopped(IEnumerable<FileChange> group)
+    {
+        var selected = group.Where(static one => one.IsSelected).ToList();
+        var drift = selected.Where(static one => !one.IsForced).SelectMany(static one => one.Drift).ToList();
+        var refusal = selected.Find(static one => one.Error is not null)?.Error;
+        var others = group.Where(static one => !one.IsSelected).Select(static one => one.Path).ToList();
+        return new(selected, [])
+        {
+            State = refusal is null ? PartState.Blocked : PartState.Refused,
+            Error = refusal
+                ?? (
+                    drift.Count > 0 ? DriftError(drift)
+                    : selected.Find(static one => one.Rollout > 0) is { } staged
+                        ? RolloutPolicy.Busy(staged.Rollout, $", and has another version of {staged.Path}").Error
+                    : new(
+                        ConfigErrorCode.Conflict,
+                        $"This is correct only together with the change of {Refusal.Some(others)}, which is not selected.",
+                        "",
+                        "Select both with --app and --env."
+                    )
+                ),
+        };
+    }
+
+    private static ConfigError DriftError(List<Drift> drift) =>
+        new(
+            ConfigErrorCode.Conflict,
+            "This would overwrite changes that the files lack: "
+                + $"{Refusal.Some(drift.ConvertAll(static one => $"{one.Path} by {ConfigNames.Shorten(one.Author)}"))}.",
+            "force",
+            (
+                drift.TrueForAll(static one => one.Message == Drift.OfDraft && one.Release == 0)
+                    ? "Have the draft published or discarded"
+                    : "Merge them into the files with 'concord pull DIR'"
+            ) + $", or overwrite with --force {drift[0].Path}."
+        );
+
+    /// <summary>
+    /// Groups in the same environments of the same applications are one part. An environment also has only one review,
+    /// because it can have only one rollout at a time.
+    /// </summary>
+    private IEnumerable<ApplyPart> Divide(IEnumerable<IEnumerable<FileChange>> groups)
+    {
+        var parts = groups
+            .GroupBy(static group => string.Join(' ', ScopesOf(group)), static group => new ApplyPart([.. group], []))
+            .Select(same => WithSchemas(ApplyPart.Together([.. same])))
+            .ToLookup(NeedsReview);
+        var reviews = new Groups<Scope>();
+        foreach (var part in parts[true])
+        {
+            reviews.Join(ScopesOf(part.Changes));
+        }
+
+        return parts[false]
+            .OrderBy(static part => part.Environments, StringComparer.Ordinal)
+            .Concat(
+                parts[true]
+                    .GroupBy(part => reviews.Of(ScopesOf(part.Changes).First()))
+                    .Select(static same => ApplyPart.Together([.. same]) with { NeedsReview = true })
+            );
+    }
+
+    private ApplyPart WithSchemas(ApplyPart part)
+    {
+        var own =
+            _schemas.Count == 0 ? [] : part.Changes.Select(static one => one.Path.Application).Distinct().ToList();
+        var reached = own.Union(own.SelectMany(_state.Importing).Select(static list => list.Path.Application));
+        return part with { Schemas = [.. reached.Where(_schemas.ContainsKey).Select(name => _schemas[name])] };
+    }
+
+    /// <summary>Approvals are left out: an approved review is published by a person or its schedule.</summary>
+    private bool NeedsReview(ApplyPart part)
+    {
+        var required = PolicyRequirements.Of(new(ContextOf(part, isDryRun: true), review: null));
+        _freezes.UnionWith(required.Freeze.Length > 0 ? [required.Freeze] : []);
+        return _request.Review
+            || !required.IsApproved
+            || required.Strategy.Length > 0
+            || !(required.MayPublish || _request.DryRun);
+    }
+
+    /// <summary>Finds a refusal now, so that it neither fails the release of other parts nor leaves drafts behind.</summary>
+    private ApplyPart Check(ApplyPart part)
+    {
+        part = part with { Review = part.NeedsReview ? OpenReviewOf(part) : 0 };
+        var error = Attempt.Of(() =>
+        {
+            var context = ContextOf(part, _request.DryRun);
+            foreach (var path in _request.DryRun ? [] : context.Change.Paths)
             {
-                desired.Add(head.Path, null);
+                _batch.RequireEdit(path);
+            }
+
+            _pipeline.Validate(context);
+            if (_request.DryRun || part.Review > 0)
+            {
+                return;
+            }
+
+            RequireKilledFlagsOff(context);
+            if (part.NeedsReview)
+            {
+                HarmPolicy.RequireOfPlan(context);
             }
             else
             {
-                _unmanaged.Add(head.Path.Text);
+                ApprovalPolicy.RequireNoFreeze(new(context, review: null), _time);
+                new HarmPolicy().Apply(context);
             }
-        }
-
-        foreach (var path in _staged[application.Name])
-        {
-            if (desired.Remove(path, out var document) || _request.Prune)
-            {
-                CompareStaged(path, document);
-            }
-        }
-
-        var changed = desired
-            .Where(one => Compare(one.Key, one.Value, stamp.ReleaseOf(one.Key)))
-            .Select(static one => one.Key)
-            .ToHashSet();
-        _outdatedDrafts.AddRange(
-            _state
-                .Drafts(application.Name)
-                .Where(one =>
-                    one.Record.Commit is not null
-                    && !changed.Contains(one.Path)
-                    && _state.Rights.MayEdit(one.Path)
-                    && (_request.Prune || desired.ContainsKey(one.Path) || _state.Head(one.Path) is null)
-                )
-                .Select(static one => one.Path)
-        );
+        });
+        return error is null ? part : part with { State = PartState.Refused, Error = error, Review = 0 };
     }
 
-    /// <summary>The document that a file stands for. Most files are unchanged, and are not even parsed.</summary>
-    private ConfigDocument Prepare(ConfigPath path, ConfigDocument file)
+    /// <summary>A file may be older than the incident in which somebody has turned a flag off, also with --force.</summary>
+    private void RequireKilledFlagsOff(ChangeContext context)
     {
-        var published = _state.PublishedDocument(path);
-        file = file.Text == published?.Text ? file : FileSecrets.WithCurrentMasks(path, file, published);
-        if (
-            published?.EqualsExceptLineEnds(
-                file with
-                {
-                    KeepsReferences = file.KeepsReferences ?? published.KeepsReferences,
-                },
-                path.IsImports
-            ) == true
+        if (_request.Confirmed.Has(Harms.Flags) || !context.Change.Paths.Any(Unmanaged.IsFlags))
+        {
+            return;
+        }
+
+        var killed = context.Impact.KilledFlags.FirstOrDefault(one =>
+            _state.Release(one.Release)?.Record.Commit is null
+        );
+        if (killed is not null)
+        {
+            var name = killed.Name.Length > 0 ? $"the flag '{killed.Name}'" : "a flag";
+            var message = $"This switches {name} on, which release {killed.Release} has turned off.";
+            var remedy = "Keep it off with 'concord pull DIR', or turn it on with 'concord flag on'.";
+
+            throw new ConfigException(Confirmations.Lacking([Harms.Flags], message, remedy));
+        }
+    }
+
+    /// <summary>The review that has the same drafts, and besides them only documents that this call leaves alone.</summary>
+    private long OpenReviewOf(ApplyPart part)
+    {
+        var drafts = part.Changes.Select(one => (one.Change, Stored: _state.Draft(one.Path))).ToList();
+        var marks = drafts
+            .SelectMany(static one => one.Stored?.Record.Parts?.Select(static mark => mark.Review) ?? [0])
+            .Distinct()
+            .ToList();
+        return
+            drafts.TrueForAll(static one => ApplyPart.IsDrafted(one.Change, one.Stored))
+            && marks is [var number]
+            && ApprovalRecords.Review(_state, number) is { IsOpen: true } review
+            && Bookkeeping.PathsOf(review).Except(part.Changes.Select(static one => one.Path)).All(_stopped.Contains)
+            ? number
+            : 0;
+    }
+
+    private bool OnlyDrifts(ApplyPart part) =>
+        part is { State: PartState.Blocked, Error.Field: "force" }
+        && part.Changes.All(static one => one.Rollout == 0)
+        && Attempt.Of(() =>
+            _pipeline.Validate(ContextOf(part.Schemas.Count > 0 ? part : WithSchemas(part), isDryRun: true))
+        )
+            is null;
+
+    private ChangeContext ContextOf(ApplyPart part, bool isDryRun) =>
+        new(
+            _state,
+            part.ToChangeSet(_actor),
+            new(_request.Author, _request.Message, isDryRun) { Confirmed = _request.Confirmed },
+            _time
         )
         {
-            return published;
-        }
-
-        var secrets = new DraftSecrets(_state, path, SecretMarks.None);
-        file = DraftReferences.Decide(_state, path, DraftDialect.Keep(_state, path, file));
-        ConfigDrafts.Check(_state, path, file, secrets, isNew: true);
-        if (secrets.FirstClearSecret(file) is { } key)
-        {
-            throw Refusal.Invalid(
-                $"'{ConfigNames.Shorten(key)}' is secret, but the file has a value in clear text.",
-                "documents",
-                $"Set it with 'concord config put {path} KEY=- --secret', publish it, and export again."
-            );
-        }
-
-        if (!path.IsImports && _warnings.Count < ConfigLimits.ProblemsListed)
-        {
-            _warnings.AddRange(ContentNotes.Of(path, file.Parse(path.Name), []));
-        }
-
-        // Another checkout of the same commit must not replace the draft that is under review.
-        var draft = _state.Rights.MayReadDraft(path) ? _state.Draft(path)?.Record.Document : null;
-        return Array.Find([published, draft], one => file.EqualsExceptLineEnds(one, path.IsImports)) ?? file;
-    }
-
-    /// <summary>The heads do not show a rollout, but it would go on although the files have taken it back.</summary>
-    private void CompareStaged(ConfigPath path, ConfigDocument? desired)
-    {
-        var release = _state.StagedIn(new(path.Application, path.Environment))!.Release;
-        var staged = _state.StagedDocument(path, release);
-        _warnings.Add($"Release {release} of {path} is still being rolled out.");
-        if (staged != desired && staged?.EqualsExceptLineEnds(desired, path.IsImports) != true)
-        {
-            _contradicted[path] = new(
-                path.Text,
-                KindOf(staged, desired),
-                [.. KeyDiff.Of(path, staged, desired).Select(SecretDiffs.Masked)]
-            );
-        }
-    }
-
-    /// <returns>True if the configuration changes.</returns>
-    private bool Compare(ConfigPath path, ConfigDocument? desired, long exported)
-    {
-        var (release, published) = (_state.Head(path)?.Release ?? 0, _state.PublishedDocument(path));
-        var applied = AppliedVersions.Of(_state, path.Text);
-        if (desired == published)
-        {
-            if (applied < release && _state.Rights.MayEdit(path))
-            {
-                _matched.Add((AppliedVersions.Put(path.Text, release), ConfigRights.ToEdit(path)));
-            }
-
-            return false;
-        }
-
-        var change = new DocumentChange(path, release, published, desired);
-        _drift.AddRange(Drift.Of(_state, change, Math.Max(applied, exported)));
-        _changes.Add(_state.Rights.MayReadDraft(path) ? change with { Draft = DraftFor(change) } : change);
-        return true;
-    }
-
-    /// <summary>The draft of an earlier call stays if it is the same, so that its review goes on.</summary>
-    private StoredDraft DraftFor(DocumentChange change)
-    {
-        var old = _state.Draft(change.Path);
-        var isSame = old is not null && old.Record.Document == change.After;
-        if (isSame && old!.Record.BaseRelease == change.PreviousRelease)
-        {
-            return old with { Record = old.Record with { Commit = old.Record.Commit ?? _request.Commit } };
-        }
-
-        if (old is { Record.Commit: null } && !isSame && old.Record.Document != change.Before)
-        {
-            _drift.Add(Drift.Of(old, change.Before));
-        }
-
-        return new(
-            change.Path,
-            _batch.RecordOf(change.Path, change.After) with
-            {
-                Commit = _request.Commit,
-            },
-            old?.Revision ?? 0
-        );
-    }
-
-    private void CompareSchema(ApplicationFiles application, long exported)
-    {
-        var (path, stored) = (application.SchemaPath, StoredSchema.Find(_state, application.Name));
-        var applied = AppliedVersions.Of(_state, path);
-        if (SchemaText(application.Schema) == SchemaText(stored?.Content))
-        {
-            if (
-                stored is not null
-                && applied != stored.TimeUnixMs
-                && _state.Rights.Has(ConfigurationRight.Owner, application.Name, "*")
-            )
-            {
-                _matched.Add(
-                    (
-                        AppliedVersions.Put(path, stored.TimeUnixMs),
-                        [_state.Rights.ToUse(ConfigurationRight.Owner, application.Name, "*")]
-                    )
-                );
-            }
-
-            return;
-        }
-
-        if (application.Schema is null && !_request.Prune)
-        {
-            _unmanaged.Add(path);
-            return;
-        }
-
-        if (stored is not null && stored.TimeUnixMs != applied && stored.TimeUnixMs != exported)
-        {
-            _drift.Add(new(path, stored.Author, 0, "", []));
-        }
-
-        var schema = application.ToSchema(_actor.Author, _time);
-        _schemas.Add(application.Name, schema);
-        _schemaItems.Add(new(path, KindOf(stored, schema), []));
-        _matched.Add((AppliedVersions.Put(path, schema?.TimeUnixMs ?? 0), []));
-    }
-
-    /// <summary>An application without files may belong to another repository, so it is not pruned.</summary>
-    private IEnumerable<string> Unlisted()
-    {
-        var names = (_request.Prune ? _state.VisibleApplications() : [])
-            .Except(_request.Applications.Select(static one => one.Name))
-            .Where(name => _state.AllHeads(name).Any(head => !head.Removed && _state.Rights.MayRead(head.Path)))
-            .ToList();
-        return names.Count == 0
-            ? []
-            : [$"Applications that the directory does not name are not pruned: {Refusal.Some(names)}."];
-    }
+            Census = _census,
+        };
 }

@@ -1,5 +1,6 @@
 using Concord.Configuration.Model;
 using Concord.Documents.Merging;
+using Concord.Documents.Model;
 
 namespace Concord.Configuration.Bulk;
 
@@ -16,8 +17,13 @@ public sealed record ApplyRequest(
     /// <summary>Deletes the configurations and schemas of these applications that have no file.</summary>
     public bool Prune { get; init; }
 
-    /// <summary>Overwrites drift.</summary>
+    public FileSelection Selection { get; init; } = FileSelection.All;
+
+    /// <summary>Overwrites all drift of the selection.</summary>
     public bool Force { get; init; }
+
+    /// <summary>Overwrites the drift of these documents.</summary>
+    public IReadOnlyList<PathPattern> Forced { get; init; } = [];
 
     /// <summary>Requests a review even if no policy requires one.</summary>
     public bool Review { get; init; }
@@ -40,9 +46,38 @@ public sealed record ApplyReport(
 
     public IReadOnlyList<string> Warnings => [.. Notes, .. Impact.Warnings];
 
+    /// <summary>The published secrets that stay although their files lack them, each as "PATH KEY".</summary>
+    public IReadOnlyList<string> KeptSecrets { get; init; } = [];
+
+    public IReadOnlyList<PartReport> Parts { get; init; } = [];
+}
+
+/// <summary>The numbers are those of the protocol.</summary>
+public enum PartState
+{
+    /// <summary>A dry run has found nothing against it.</summary>
+    Planned = 1,
+
+    Published = 2,
+
+    InReview = 3,
+
+    /// <summary>It waits for drift to be resolved, for a rollout, or for a document that is not selected.</summary>
+    Blocked = 4,
+
+    Refused = 5,
+}
+
+/// <summary>Configurations and schemas that are published or reviewed together.</summary>
+public sealed record PartReport(IReadOnlyList<string> Paths, PartState State)
+{
     public bool NeedsReview { get; init; }
 
+    /// <summary>0 also for schemas alone, which are no release.</summary>
     public long Release { get; init; }
 
     public long Review { get; init; }
+
+    /// <summary>Set if it is blocked or refused.</summary>
+    public ConfigError? Error { get; init; }
 }

@@ -12,7 +12,7 @@ public sealed record ConfigExport(
 )
 {
     /// <summary>A character is in memory as text, and again in the encoded answer.</summary>
-    private const long BytesPerCharacter = 3;
+    internal const long BytesPerCharacter = 3;
 
     /// <summary>The caller may publish foreign names.</summary>
     public bool AcceptsForeignNames { get; private init; }
@@ -51,7 +51,15 @@ public sealed record ConfigExport(
             {
                 bytes += BytesPerCharacter * (schema?.Content.Length ?? 0);
                 export.Heads.AddRange(heads);
-                export.Applications.Add(new(name, files, schema?.Content, ExportStamp.Of(state, all, schema)));
+                var known = new Dictionary<string, string>();
+                if (schema is not null)
+                {
+                    known[ApplicationFiles.SchemaFile] = KnownVersions.StampOf(schema);
+                }
+
+                export.Applications.Add(
+                    new(name, files, schema?.Content, ExportStamp.Of(state, all, schema)) { Known = known }
+                );
             }
 
             if (withDrafts)

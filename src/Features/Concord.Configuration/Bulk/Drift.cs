@@ -1,3 +1,4 @@
+using Concord.Configuration.Drafts;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -11,6 +12,9 @@ namespace Concord.Configuration.Bulk;
 /// <param name="Keys">Empty if it concerns the text as a whole.</param>
 public sealed record Drift(string Path, string Author, long Release, string Message, IReadOnlyList<string> Keys)
 {
+    /// <summary>The message of a draft.</summary>
+    internal const string OfDraft = "unpublished draft";
+
     /// <summary>Each version has to be parsed. The oldest of these stands for the earlier ones.</summary>
     private const int VersionsCompared = 20;
 
@@ -23,7 +27,7 @@ public sealed record Drift(string Path, string Author, long Release, string Mess
             yield break;
         }
 
-        var baseline = At(state, path, known);
+        var baseline = KnownVersions.At(state, path, known);
         var byHand = ChangedKeys(path, baseline, change.Before);
         var overwritten = byHand.Intersect(ChangedKeys(path, change.Before, change.After), KeyText.Identity).ToList();
         if (byHand.Count == 0 && baseline != change.Before)
@@ -40,7 +44,11 @@ public sealed record Drift(string Path, string Author, long Release, string Mess
                 ?
                 [
                     .. overwritten.Intersect(
-                        ChangedKeys(path, At(state, path, earlier), At(state, path, release)),
+                        ChangedKeys(
+                            path,
+                            KnownVersions.At(state, path, earlier),
+                            KnownVersions.At(state, path, release)
+                        ),
                         KeyText.Identity
                     ),
                 ]
@@ -53,14 +61,20 @@ public sealed record Drift(string Path, string Author, long Release, string Mess
         }
     }
 
-    internal static Drift Of(StoredDraft draft, ConfigDocument? published) =>
-        new(
-            draft.Path.Text,
-            draft.Record.Author,
-            0,
-            "unpublished draft",
-            ChangedKeys(draft.Path, published, draft.Record.Document)
-        );
+    /// <summary>Null if the change has all that somebody has drafted.</summary>
+    internal static Drift? Of(ConfigState state, StoredDraft draft, DocumentChange change)
+    {
+        var rebased = DraftRebase.Of(state, draft);
+        var drafted = rebased.Collisions.Count == 0 ? rebased.Document : draft.Record.Document;
+        if (drafted == change.Before || drafted == change.After)
+        {
+            return null;
+        }
+
+        var keys = ChangedKeys(draft.Path, change.Before, drafted);
+        var lost = keys.Intersect(ChangedKeys(draft.Path, drafted, change.After), KeyText.Identity).ToList();
+        return keys.Count > 0 && lost.Count == 0 ? null : new(draft.Path.Text, draft.Record.Author, 0, OfDraft, lost);
+    }
 
     private static Drift InRelease(ConfigState state, ConfigPath path, long release, List<string> keys)
     {
@@ -80,17 +94,4 @@ public sealed record Drift(string Path, string Author, long Release, string Mess
 
     private static List<string> ChangedKeys(ConfigPath path, ConfigDocument? before, ConfigDocument? after) =>
         DocumentMerge.Changes(KeyHistory.Settings(path, before), KeyHistory.Settings(path, after));
-
-    /// <summary>Without a pruned version, all present values count as set by hand.</summary>
-    private static ConfigDocument? At(ConfigState state, ConfigPath path, long release)
-    {
-        try
-        {
-            return state.At(path, release).Document;
-        }
-        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.ReleasePruned)
-        {
-            return null;
-        }
-    }
 }

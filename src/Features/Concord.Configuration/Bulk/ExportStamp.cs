@@ -32,6 +32,9 @@ internal readonly record struct ExportStamp(long Release, long SchemaTime, strin
             );
     }
 
+    /// <summary>The stamp of one document.</summary>
+    public static string Of(ConfigState state, long release) => $"{release}-{TimeOf(state, release) ?? 0}-0";
+
     /// <summary>A stamp that this cluster cannot confirm has seen nothing.</summary>
     public static ExportStamp Read(ConfigState state, string text) =>
         text.Split('/', 2) is var parts

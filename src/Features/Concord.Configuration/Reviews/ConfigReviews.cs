@@ -65,10 +65,8 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         CancellationToken cancellation
     )
     {
-        var actor = store.ActorOf(request.Author);
-        RequestText.CheckLength(request.Comment, ConfigLimits.MessageCharacters, "message");
         var census = await releases.Pipeline.TakeCensusAsync(store);
-        var (number, _) = await store.UpdateAsync(Options, Plan, cancellation);
+        var number = await OpenAsync(targets, rollbackTo, request, census, cancellation);
         return request.At is null
             ? await GetAsync(number, request.Author, cancellation)
             : await ActAsync(
@@ -82,6 +80,20 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
                 },
                 cancellation
             );
+    }
+
+    /// <summary>As <see cref="RequestAsync"/>, for a caller who opens many reviews and needs only their numbers.</summary>
+    internal async Task<long> OpenAsync(
+        IReadOnlyList<ReleaseTarget> targets,
+        long rollbackTo,
+        ReviewAction request,
+        InstanceCensus? census,
+        CancellationToken cancellation
+    )
+    {
+        var actor = store.ActorOf(request.Author);
+        RequestText.CheckLength(request.Comment, ConfigLimits.MessageCharacters, "message");
+        return (await store.UpdateAsync(Options, Plan, cancellation)).Result;
 
         Update<long> Plan(ConfigState state)
         {

@@ -9,6 +9,7 @@ namespace Concord.Configuration.Storage;
 /// <code>
 /// /concord/config/applied/v1/APP/ENV/NAME[@labels]   a release
 /// /concord/config/applied/v1/APP/schema.json         the time of a schema
+/// /concord/config/applied/v1/APP/schema.json#hash    a hash of its text
 /// </code>
 /// </summary>
 internal static class AppliedVersions

@@ -1,10 +1,14 @@
+using Concord.Api.Errors;
+using Concord.Api.Native.Rpc;
 using Concord.Configuration.Bulk;
 using Concord.Configuration.Delivery;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Grpc.Core;
+using ApplyReport = Concord.Configuration.Bulk.ApplyReport;
 using Confirmations = Concord.Configuration.Model.Confirmations;
+using FileSelection = Concord.Configuration.Bulk.FileSelection;
 
 namespace Concord.Api.Native.Configs.Rpc;
 
@@ -77,28 +81,84 @@ public sealed class BulkConfigsService(ConfigAccess access) : BulkConfigs.BulkCo
         return new() { Drafts = { paths.Select(Messages.Id) } };
     }
 
+    public override async Task<ApplyConfigsResponse> ApplyFiles(
+        ApplyConfigsRequest request,
+        ServerCallContext context
+    ) => Response(await ApplyAsync(request, context));
+
     public override async Task<ApplyConfigsResponse> ApplyConfigs(
         ApplyConfigsRequest request,
         ServerCallContext context
     )
     {
+        var report = await ApplyAsync(request, context);
+        var failure = report.Parts.FirstOrDefault(static one => one.State == PartState.Refused)
+            ?? report.Parts.FirstOrDefault(one => one.State == PartState.Blocked && !request.DryRun);
+        return failure is null ? Response(report) : throw new ConfigException(failure.Error!);
+    }
+
+    public override async Task<PullFilesResponse> PullFiles(PullFilesRequest request, ServerCallContext context)
+    {
+        var files = await ConfigPull.ReadAsync(
+            access.Store(context.GetHttpContext()),
+            [.. request.Applications.Select(Files)],
+            Selection(request.Selection),
+            context.CancellationToken
+        );
+        return new()
+        {
+            Files =
+            {
+                files.Select(static one => new PullFilesResponse.Types.File
+                {
+                    Application = one.Application,
+                    Name = one.Name,
+                    Id = one.Path is null ? null : Messages.Id(one.Path),
+                    Document = one.Document is null ? null : Messages.Document(one.Document),
+                    Removes = one.Removes,
+                    HasConflict = one.HasConflict,
+                    Keys = { one.Keys },
+                    Stamp = one.Stamp,
+                }),
+            },
+        };
+    }
+
+    private Task<ApplyReport> ApplyAsync(ApplyConfigsRequest request, ServerCallContext context)
+    {
         var http = context.GetHttpContext();
-        var report = await new ConfigApplier(
-            access.Store(http),
-            access.Releases(http),
-            access.Reviews(http)
-        ).ApplyAsync(
+        return new ConfigApplier(access.Store(http), access.Releases(http), access.Reviews(http)).ApplyAsync(
             new([.. request.Applications.Select(Files)], request.Author, request.Message, request.Commit)
             {
                 DryRun = request.DryRun,
                 Prune = request.Prune,
+                Selection = Selection(request.Selection),
                 Force = request.Force,
+                Forced = [.. request.Forced.Select(static one => PathPattern.Parse(one, "forced"))],
                 Review = request.Review,
                 Confirmed = Confirmations.Of(request.Confirm),
             },
             context.CancellationToken
         );
-        return new()
+    }
+
+    private static FileSelection Selection(Protocol.V1.FileSelection? selection) =>
+        selection is null ? FileSelection.All : new(selection.Applications, selection.Environments, selection.Ignore);
+
+    private static ApplyConfigsResponse.Types.Part Part(PartReport part) =>
+        new()
+        {
+            Paths = { part.Paths },
+            State = (ApplyConfigsResponse.Types.Part.Types.State)part.State,
+            NeedsReview = part.NeedsReview,
+            Release = part.Release,
+            Review = part.Review,
+            Error = part.Error is null ? null : RpcErrors.Detail(part.Error),
+            Status = part.Error is null ? 0 : (int)ErrorStatus.Of(part.Error.Kind).Grpc,
+        };
+
+    private static ApplyConfigsResponse Response(ApplyReport report) =>
+        new()
         {
             Items =
             {
@@ -123,11 +183,12 @@ public sealed class BulkConfigsService(ConfigAccess access) : BulkConfigs.BulkCo
             Unmanaged = { report.Unmanaged },
             Warnings = { report.Warnings },
             Impact = ImpactMessages.Of(report.Impact),
-            NeedsReview = report.NeedsReview,
-            Release = report.Release,
-            Review = report.Review,
+            NeedsReview = report.Parts.Any(static one => one.NeedsReview),
+            Release = report.Parts.Select(static one => one.Release).LastOrDefault(static one => one > 0),
+            Review = report.Parts.Select(static one => one.Review).FirstOrDefault(static one => one > 0),
+            Parts = { report.Parts.Select(Part) },
+            KeptSecrets = { report.KeptSecrets },
         };
-    }
 
     private BulkDrafts Drafts(ServerCallContext context) => new(access.Store(context.GetHttpContext()));
 
@@ -143,11 +204,19 @@ public sealed class BulkConfigsService(ConfigAccess access) : BulkConfigs.BulkCo
                 [.. bundle.Documents.Select(static one => new ConfigFile(Requests.Path(one.Id), DocumentOf(one)))],
                 bundle.HasSchema ? bundle.Schema : null,
                 bundle.Stamp
-            );
+            )
+            {
+                Known = bundle.Known,
+            };
 
     private static ApplicationBundle Bundle(ApplicationFiles application, Dictionary<ConfigPath, long> releases)
     {
-        var bundle = new ApplicationBundle { Name = application.Name, Stamp = application.Stamp };
+        var bundle = new ApplicationBundle
+        {
+            Name = application.Name,
+            Stamp = application.Stamp,
+            Known = { application.Known.ToDictionary() },
+        };
         bundle.Documents.Add(
             application.Files.Select(file => new BundledDocument
             {

@@ -1,0 +1,118 @@
+namespace Concord.Tests.Cli;
+
+/// <summary>Secrets, flags and ignored documents are neither drift nor pruned.</summary>
+public sealed class UnmanagedSettingsTests : GitTest
+{
+    private const string Everything = $"{Apply} --prune --force";
+    private const string Plan = "plan DIR --prune --exit-code";
+
+    [Theory]
+    [InlineData("properties", "# why\nDb.Host=@\n")]
+    [InlineData("yaml", "Db:\n  Host: @ # why\n")]
+    [InlineData("json", """{"Db": {"Host": "@"}}""")]
+    [InlineData("toml", "[Db]\nHost = \"@\"\n")]
+    [InlineData("env", "Db__Host=@\n")]
+    public async Task A_secret_that_was_added_by_hand_stays(string extension, string text)
+    {
+        Write($"shop/prod/application.{extension}", text.Replace("@", "one"));
+        await RunAsync(Apply);
+        await ReleaseAsync("shop/prod", "Db:Password=hunter2 --secret");
+        await ReleaseAsync("shop/prod/keys", "Token=t0ken --secret");
+
+        Assert.Matches("stay: shop/prod/application Db:Password", await RunAsync(Plan));
+        Write($"shop/prod/application.{extension}", text.Replace("@", "two"));
+        Assert.Empty((await JsonAsync("plan DIR --prune"))["drift"]!.AsArray());
+        await RunAsync(Everything);
+
+        Assert.Equal("two", await ValueAsync("shop/prod", "Db:Host"));
+        Assert.Equal("hunter2", await ValueAsync("shop/prod", "Db:Password"));
+        await RunAsync("config export shop/prod/keys");
+        await RunAsync(Plan);
+    }
+
+    [Fact]
+    public async Task A_secret_is_renamed_in_the_file_and_removed_by_hand()
+    {
+        await ReleaseAsync("shop/prod", "old=one gone=two --secret");
+        await RunAsync(Export);
+        var line = Read(FileOf("shop/prod"))
+            .Split('\n')
+            .Single(static one => one.StartsWith("old", StringComparison.Ordinal));
+        Write(FileOf("shop/prod"), line.Replace("old=", "new=") + "\n");
+
+        await RunAsync(Apply);
+
+        Assert.Equal(("one", "two"), (await ValueAsync("shop/prod", "new"), await ValueAsync("shop/prod", "gone")));
+        await RunAsync("config get shop/prod old", 4);
+        await RunAsync("config unset shop/prod gone");
+        await RunAsync("config publish shop/prod -m gone");
+        Assert.Equal("No changes.\n", await RunAsync(Plan));
+    }
+
+    [Fact]
+    public async Task A_secret_in_a_list_is_neither_lost_nor_given_to_another_element()
+    {
+        Write("shop/prod/application.yaml", "a: 1\nl:\n  - host: one\n");
+        await RunAsync(Apply);
+        await ReleaseAsync("shop/prod", "l:0:pw=hunter2 --secret");
+        Write("shop/prod/application.yaml", "a: 2\nl:\n  - host: one\n");
+        await RunAsync(Apply);
+
+        Write("shop/prod/application.yaml", "a: 2\nl:\n  - host: zero\n  - host: one\n");
+
+        Assert.Matches("has the secret 'l:0:pw'", await RunAsync(Everything, 2));
+        Assert.Equal("hunter2", await ValueAsync("shop/prod", "l:0:pw"));
+    }
+
+    [Fact]
+    public async Task Flags_are_left_alone_without_their_file()
+    {
+        await ReleaseAsync("shop/prod", "a=1");
+        await ReleaseAsync("shop/prod/flags", "pay:enabled=false");
+        Assert.Matches("add --flags", await RunAsync(Export));
+
+        await RunAsync("flag on shop/prod pay");
+
+        Assert.Equal("No changes.\n", await RunAsync(Plan));
+        await RunAsync("pull DIR");
+        Assert.Single(Directory.GetFiles(PathOf("shop/prod")));
+    }
+
+    [Fact]
+    public async Task Files_switch_a_flag_but_do_not_undo_a_kill()
+    {
+        foreach (var value in (string[])["true", "false", "true"])
+        {
+            Commit($"shop/prod/flags pay.enabled={value}");
+            await RunAsync(Apply);
+        }
+
+        await RunAsync("flag off shop/prod pay");
+
+        await RunAsync(Apply, 3);
+        Assert.Matches("'pay' on, which release 4 has turned off", await RunAsync(Everything, 1));
+        await RunAsync(Export);
+        Assert.Equal("pay.enabled=false\n", Read(FileOf("shop/prod/flags")));
+    }
+
+    [Fact]
+    public async Task Ignored_documents_are_not_pruned_exported_pulled_or_applied()
+    {
+        Commit("shop/dev a=1", "shop/pr-1 a=file");
+        Write("concord.json", """{"ignore": ["*/pr-*", "shop/dev/*@user=*"]}""");
+        await RunAsync(Apply);
+        await ReleaseAsync("shop/pr-7", "a=7");
+        await ReleaseAsync("shop/dev/application@app=x,user=ann", "a=ann");
+
+        Assert.Equal("No changes.\n", await RunAsync(Plan));
+        await RunAsync("pull DIR");
+        await RunAsync(Export);
+
+        Assert.Equal(3, Directory.GetFiles(PathOf(""), "*", SearchOption.AllDirectories).Length);
+        Assert.Matches(@"\*/pr-\*", Read("concord.json"));
+        await ReleaseAsync("shop/dev/application@zone=eu", "a=eu");
+        await RunAsync(Plan, 7);
+        Write("concord.json", """{"ignore": ["shop@user"]}""");
+        Assert.Matches("concord.json', in 'ignore'", await RunAsync("validate DIR", 2));
+    }
+}
