@@ -46,6 +46,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           ref: main
+      # Exit code 3: all is applied but the documents with drift. Run "concord pull config", and commit the result.
       - run: concord apply config --prune --message="$(git log -1 --format=%s)"
         env:
           CONCORD_TOKEN: ${{ secrets.CONCORD_APPLY_TOKEN }}

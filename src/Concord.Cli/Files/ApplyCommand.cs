@@ -116,20 +116,18 @@ internal sealed class ApplyCommand : CliCommand
         await CheckAsync(call, directory, options, access, stop);
         await access.ConfirmAsync(call, stop);
         var (result, isComplete) = (PlanCommand.NoSettings, false);
+        var hasDrift = access.Drift.Count > 0 && !options.Force;
         string? awaited = null;
         try
         {
             await access.WriteAsync(call, Stage.BeforeSettings, stop);
             result = await PublishAsync(call, directory, options, stop);
-            if (result.Refusal is { } refusal)
-            {
-                throw refusal;
-            }
-
             await access.WriteAsync(call, Stage.AfterSettings, stop);
             if (access.Changes.Exists(static one => !one.Applied))
             {
-                awaited = await AwaitedAsync(call, directory, options, result, stop);
+                awaited = hasDrift
+                    ? "Removals and weaker policies wait until the access files have no drift."
+                    : await AwaitedAsync(call, directory, options, result, stop);
                 if (awaited is null)
                 {
                     await access.WriteAsync(call, Stage.Last, stop);
@@ -137,7 +135,9 @@ internal sealed class ApplyCommand : CliCommand
             }
 
             isComplete = true;
-            return result.Failure is { } blocked ? throw blocked : ExitCode.Ok;
+            return result.Failure is { } failure ? throw failure
+                : hasDrift ? throw AccessDrift("so no access is removed")
+                : ExitCode.Ok;
         }
         finally
         {
@@ -145,6 +145,13 @@ internal sealed class ApplyCommand : CliCommand
             PlanReport.Write(call, result, access, isComplete ? awaited : Stopped);
         }
     }
+
+    private static CommandException AccessDrift(string consequence) =>
+        new(
+            ExitCode.Conflict,
+            $"The access files would overwrite changes that were made by hand, {consequence}.",
+            "Take them over into the files, or overwrite them with --force."
+        );
 
     /// <summary>Says why instances may still run old settings, which need the old access. Else null.</summary>
     private static async Task<string?> AwaitedAsync(
@@ -210,14 +217,14 @@ internal sealed class ApplyCommand : CliCommand
 
         var plan = await PlanCommand.RequestAsync(call, directory, new(options) { DryRun = true }, stop);
         // The settings may need the new rights and the stricter policies, so they cannot go without them.
-        if (access.Drift.Count > 0 && !options.Force)
+        var early = access
+            .Changes.Where(static one => one.Stage <= Stage.AfterSettings)
+            .Select(static one => one.Subject)
+            .Concat(access.MixedPolicies.Select(static pattern => $"policy {pattern}"));
+        if (!options.Force && early.Intersect(access.Drift.Select(static one => one.Path)).Any())
         {
             PlanReport.Write(call, plan, access);
-            throw new CommandException(
-                ExitCode.Conflict,
-                "The access files would overwrite changes that were made by hand, so nothing is applied.",
-                "Take them over into the files, or overwrite them with --force. --only settings applies the rest."
-            );
+            throw AccessDrift("so nothing is applied");
         }
 
         if (plan.Items.Count > 0 && access.MixedPolicies is [var pattern, ..])

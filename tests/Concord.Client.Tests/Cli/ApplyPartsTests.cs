@@ -234,6 +234,24 @@ public sealed class ApplyPartsTests : GitTest
     }
 
     [Fact]
+    public async Task A_freeze_by_hand_stops_the_settings_only_if_the_files_make_its_policy_stricter()
+    {
+        Write("concord-access.yaml", "version: 1\npolicies: {shop/prod: {approvals: 1}}");
+        Commit("shop/dev a=1");
+        await RunAsync(Apply);
+        await RunAsync("policy set shop/prod --freeze 2000-01-01..2000-02-01");
+
+        Commit("shop/dev a=2");
+        await RunAsync(Apply, 3);
+        Write("concord-access.yaml", "version: 1\npolicies: {shop/prod: {approvals: 2}}");
+        Commit("shop/dev a=3");
+        await RunAsync(Apply, 3);
+
+        Assert.Equal("2", await ValueAsync("shop/dev", "a"));
+        Assert.Matches("2000-01-01", await RunAsync("policy list"));
+    }
+
+    [Fact]
     public async Task The_method_of_the_previous_release_fails_if_a_part_is_left_out()
     {
         await ReleaseAsync("shop/prod", "a=hotfix");

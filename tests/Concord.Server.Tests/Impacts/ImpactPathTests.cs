@@ -152,12 +152,18 @@ public sealed class ImpactPathTests : ImpactFleet
             Writes = true,
             IsUndo = true,
         },
-        ["files: plan"] = Command("BulkConfigs/ApplyConfigs", "plan ~/wanted --prune"),
-        ["files: apply"] = Change("BulkConfigs/ApplyConfigs", "apply ~/wanted -m why --commit c --force --prune"),
+        ["files: plan"] = Command("BulkConfigs/ApplyFiles", "plan ~/wanted --prune"),
+        ["files: apply"] = Change("BulkConfigs/ApplyFiles", "apply ~/wanted -m why --commit c --force --prune") with
+        {
+            IsUndo = true,
+        },
         ["files: review"] = Change(
-            "BulkConfigs/ApplyConfigs",
+            "BulkConfigs/ApplyFiles",
             "apply ~/wanted -m why --commit c --force --prune --review"
-        ),
+        ) with
+        {
+            IsUndo = true,
+        },
         ["promote"] = Command("ConfigEnvironments/PromoteSettings", "config promote shop/dev shop/prod pay *"),
         ["flag"] = Change("Flags/ChangeFlag", "flag on shop/prod pay"),
         ["REST"] = new("Configs/Publish", [Draft], static (test, words) => test.RestAsync(words)) { Writes = true },
@@ -175,6 +181,8 @@ public sealed class ImpactPathTests : ImpactFleet
         "Regions/PublishEverywhere",
         "Regions/UndoEverywhere",
         "Regions/StartRegionalRollout",
+        // It has the code and the messages of ApplyFiles.
+        "BulkConfigs/ApplyConfigs",
         // They write drafts or other records. No instance gets anything.
         "ConfigEnvironments/CloneScope",
         "ConfigEnvironments/DeleteScope",
@@ -346,7 +354,7 @@ public sealed class ImpactPathTests : ImpactFleet
             "flag off shop/default pay",
             "schema put shop --file ~/schema.json"
         );
-        await DoAsync([.. kind.Wanted, $"{Publish} -m wanted", "config export --all --to ~/wanted"]);
+        await DoAsync([.. kind.Wanted, $"{Publish} -m wanted", "config export --all --flags --to ~/wanted"]);
         await DoAsync([.. kind.Left, $"{Publish} -m left"]);
         await SecureAsync(
             "shop=read-secrets shop/prod,read platform/prod",
@@ -464,6 +472,7 @@ public sealed class ImpactPathTests : ImpactFleet
         /// <summary>It publishes, or requests a review.</summary>
         public bool Writes { get; init; }
 
+        /// <summary>It needs a word to take secrets back or to switch flags on. Old files are an undo too.</summary>
         public bool IsUndo { get; init; }
     }
 }
