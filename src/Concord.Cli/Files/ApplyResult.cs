@@ -32,7 +32,9 @@ internal sealed record ApplyResult(
     public ConcordServerException? Refusal =>
         Parts.FirstOrDefault(static one => one.State == AppliedPart.Refused)?.Cause;
 
-    /// <summary>Gives the exit code of an apply. A refusal comes first, because a pipeline may tolerate drift.</summary>
+    /// <summary>
+    /// Gives the exit code of an apply. A refusal comes first, because a pipeline may tolerate drift.
+    /// </summary>
     [JsonIgnore]
     public ConcordServerException? Failure =>
         Refusal ?? Parts.FirstOrDefault(static one => one.Cause is not null)?.Cause;

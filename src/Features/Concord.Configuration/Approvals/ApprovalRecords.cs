@@ -49,7 +49,18 @@ internal static class ApprovalRecords
         state.Newest(Reviews, 1).Select(ConfigKeys.NumberOf).FirstOrDefault();
 
     /// <summary>Oldest first.</summary>
-    public static IEnumerable<ReviewRecord> Open(ConfigState state) => Indexed(state, OpenIndex);
+    public static IEnumerable<ReviewRecord> Open(ConfigState state) =>
+        state.OpenReviews.Decode(
+            ConfigState
+                .Read(state.Store, new(Under(OpenIndex)))
+                .Items.Select(item => state.Store.Get(Key(AllReviews, ConfigKeys.NumberOf(item))))
+                .OfType<KeyVersion>(),
+            item =>
+            {
+                state.Checkpoint();
+                return VersionedRecord.Decode(item, ApprovalJson.Default.ReviewRecord);
+            }
+        );
 
     public static IEnumerable<ReviewRecord> Scheduled(ConfigState state) => Indexed(state, ScheduledIndex);
 

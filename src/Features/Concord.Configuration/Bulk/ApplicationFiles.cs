@@ -14,7 +14,9 @@ public sealed record ApplicationFiles(string Name, IReadOnlyList<ConfigFile> Fil
 {
     public const string SchemaFile = "schema.json";
 
-    /// <summary>The stamps of single files that know more than the export, by <c>ENV/NAME</c> or <c>schema.json</c>.</summary>
+    /// <summary>
+    /// The stamps of single files that know more than the export, by <c>ENV/NAME</c> or <c>schema.json</c>.
+    /// </summary>
     public IReadOnlyDictionary<string, string> Known { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
     public string SchemaPath => $"{Name}/{SchemaFile}";

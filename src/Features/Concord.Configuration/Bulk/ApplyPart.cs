@@ -7,7 +7,9 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Bulk;
 
 /// <summary>Changes that are published, reviewed or left out together.</summary>
-/// <param name="Schemas">Those that must hold when it is validated. The first part that needs a schema stores it.</param>
+/// <param name="Schemas">
+/// Those that must hold when it is validated. The first part that needs a schema stores it.
+/// </param>
 internal sealed record ApplyPart(IReadOnlyList<FileChange> Changes, IReadOnlyList<SchemaChange> Schemas)
 {
     public PartState State { get; init; } = PartState.Planned;
@@ -63,7 +65,9 @@ internal sealed record ApplyPart(IReadOnlyList<FileChange> Changes, IReadOnlyLis
         );
 
     /// <summary>Adds all writes but the release to the batch.</summary>
-    /// <exception cref="ConfigException">Somebody has changed one of the documents since they were compared.</exception>
+    /// <exception cref="ConfigException">
+    /// Somebody has changed one of the documents since they were compared.
+    /// </exception>
     public void Write(DraftBatch batch)
     {
         var state = batch.State;

@@ -133,7 +133,7 @@ internal sealed class ApplyPlan
                         ? RolloutPolicy.Busy(staged.Rollout, $", and has another version of {staged.Path}").Error
                     : new(
                         ConfigErrorCode.Conflict,
-                        $"This is correct only together with the change of {Refusal.Some(others)}, which is not selected.",
+                        $"This needs the change of {Refusal.Some(others)}, which is not selected.",
                         "",
                         "Select both with --app and --env."
                     )
@@ -145,7 +145,8 @@ internal sealed class ApplyPlan
         new(
             ConfigErrorCode.Conflict,
             "This would overwrite changes that the files lack: "
-                + $"{Refusal.Some(drift.ConvertAll(static one => $"{one.Path} by {ConfigNames.Shorten(one.Author)}"))}.",
+                + Refusal.Some(drift.ConvertAll(static one => $"{one.Path} by {ConfigNames.Shorten(one.Author)}"))
+                + ".",
             "force",
             (
                 drift.TrueForAll(static one => one.Message == Drift.OfDraft && one.Release == 0)
@@ -198,7 +199,9 @@ internal sealed class ApplyPlan
             || !(required.MayPublish || _request.DryRun);
     }
 
-    /// <summary>Finds a refusal now, so that it neither fails the release of other parts nor leaves drafts behind.</summary>
+    /// <summary>
+    /// Finds a refusal now, so that it neither fails the release of other parts nor leaves drafts behind.
+    /// </summary>
     private ApplyPart Check(ApplyPart part)
     {
         part = part with { Review = part.NeedsReview ? OpenReviewOf(part) : 0 };
@@ -230,7 +233,9 @@ internal sealed class ApplyPlan
         return error is null ? part : part with { State = PartState.Refused, Error = error, Review = 0 };
     }
 
-    /// <summary>A file may be older than the incident in which somebody has turned a flag off, also with --force.</summary>
+    /// <summary>
+    /// A file may be older than the incident in which somebody has turned a flag off, also with --force.
+    /// </summary>
     private void RequireKilledFlagsOff(ChangeContext context)
     {
         if (_request.Confirmed.Has(Harms.Flags) || !context.Change.Paths.Any(Unmanaged.IsFlags))
@@ -251,7 +256,9 @@ internal sealed class ApplyPlan
         }
     }
 
-    /// <summary>The review that has the same drafts, and besides them only documents that this call leaves alone.</summary>
+    /// <summary>
+    /// The review that has the same drafts, and besides them only documents that this call leaves alone.
+    /// </summary>
     private long OpenReviewOf(ApplyPart part)
     {
         var drafts = part.Changes.Select(one => (one.Change, Stored: _state.Draft(one.Path))).ToList();

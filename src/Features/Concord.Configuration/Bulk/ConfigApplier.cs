@@ -111,7 +111,9 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
         );
     }
 
-    /// <summary>A single release or review knows its own impact. Several have the one that was planned for all.</summary>
+    /// <summary>
+    /// A single release or review knows its own impact. Several have the one that was planned for all.
+    /// </summary>
     private async Task<ChangeImpact> ImpactAsync(
         ApplyRequest request,
         ChangeImpact planned,

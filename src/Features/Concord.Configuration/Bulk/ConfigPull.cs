@@ -138,7 +138,9 @@ public static class ConfigPull
             };
     }
 
-    /// <summary>The file as an apply reads it, so that old masks and missing secrets do not count as its edits.</summary>
+    /// <summary>
+    /// The file as an apply reads it, so that old masks and missing secrets do not count as its edits.
+    /// </summary>
     private static ConfigDocument Comparable(
         ConfigPath path,
         ConfigDocument file,

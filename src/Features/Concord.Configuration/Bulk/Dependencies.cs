@@ -54,7 +54,9 @@ internal sealed partial class Dependencies
 
     private static IEnumerable<string> AtOrAbove(string key) => KeyText.Upwards(key).Append(TouchedKeys.Everything);
 
-    /// <summary>True if the first document is the higher layer in every view of the application that has both.</summary>
+    /// <summary>
+    /// True if the first document is the higher layer in every view of the application that has both.
+    /// </summary>
     private static bool IsAbove(ConfigPath upper, ConfigPath lower, string application) =>
         upper.Application != lower.Application
             ? upper.Application == application
@@ -62,7 +64,9 @@ internal sealed partial class Dependencies
                 && upper.Environment != ConfigNames.DefaultEnvironment
                 && lower is { Environment: ConfigNames.DefaultEnvironment, IsOverlay: false };
 
-    /// <summary>It takes all configurations and overlays as one view, because an instance may combine any of them.</summary>
+    /// <summary>
+    /// It takes all configurations and overlays as one view, because an instance may combine any of them.
+    /// </summary>
     private void JoinIn(Scope scope)
     {
         var key = new ViewKey(scope.Application, scope.Environment, [ConfigNames.DefaultName], Labels.Empty);

@@ -41,7 +41,9 @@ public sealed class FileSelection
         Selects(path.Application)
         && (_environments.Count == 0 || _environments.Exists(one => one.Pattern.Covers(path)));
 
-    /// <summary>A schema applies to all environments, so it is selected with any of its application's documents.</summary>
+    /// <summary>
+    /// A schema applies to all environments, so it is selected with any of its application's documents.
+    /// </summary>
     internal bool SelectsSchema(string application, IEnumerable<ConfigPath> documents) =>
         Selects(application) && !IgnoresSchema(application) && (_environments.Count == 0 || documents.Any(Selects));
 

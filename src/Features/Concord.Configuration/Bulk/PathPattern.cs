@@ -4,7 +4,9 @@ using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Bulk;
 
-/// <summary>Documents by name: <c>APP[/ENV[/NAME[@LABEL=VALUE,…]]]</c>, or <c>APP/schema.json</c>, with <c>*</c>.</summary>
+/// <summary>
+/// Documents by name: <c>APP[/ENV[/NAME[@LABEL=VALUE,…]]]</c>, or <c>APP/schema.json</c>, with <c>*</c>.
+/// </summary>
 public sealed class PathPattern
 {
     private readonly string _text;

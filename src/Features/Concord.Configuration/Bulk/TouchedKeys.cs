@@ -39,7 +39,9 @@ internal sealed record TouchedKeys(IReadOnlySet<string> Changed, IReadOnlySet<st
         static bool IsValue(Written one) => one is { Text: not null, IsNull: false };
     }
 
-    /// <summary>The same text for all spellings of a key that a service may accept, and for all elements of a list.</summary>
+    /// <summary>
+    /// The same text for all spellings of a key that a service may accept, and for all elements of a list.
+    /// </summary>
     public static string Fold(string key) =>
         DocumentMerge
             .UnitOf(KeyText.Undotted(key.Replace("__", ":", StringComparison.Ordinal)))

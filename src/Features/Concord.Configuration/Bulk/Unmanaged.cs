@@ -19,7 +19,9 @@ public static class Unmanaged
     internal static bool StaysWithoutFile(ConfigPath path, ConfigDocument? published) =>
         IsFlags(path) || SecretMask.IsIn(published?.Content);
 
-    /// <summary>The file with the published secrets that it lacks. A mask under another key is a renamed secret.</summary>
+    /// <summary>
+    /// The file with the published secrets that it lacks. A mask under another key is a renamed secret.
+    /// </summary>
     /// <param name="known">Gives the document that the files last knew.</param>
     /// <exception cref="ConfigException">The file has no place for one of the secrets.</exception>
     internal static (ConfigDocument Document, IReadOnlySet<string> Kept) WithSecrets(

@@ -86,7 +86,7 @@ internal static class FileSecrets
                     throw Refusal.Invalid(
                         $"The mask of '{ConfigNames.Shorten(secret.Key)}' stands for no published secret.",
                         "documents",
-                        $"Delete its line. To set the secret, use 'concord config put {path} KEY=- --secret' and publish."
+                        $"Delete its line, or set the secret: 'concord config put {path} KEY=- --secret'."
                     );
                 }
 

@@ -82,7 +82,9 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             );
     }
 
-    /// <summary>As <see cref="RequestAsync"/>, for a caller who opens many reviews and needs only their numbers.</summary>
+    /// <summary>
+    /// As <see cref="RequestAsync"/>, for a caller who opens many reviews and needs only their numbers.
+    /// </summary>
     internal async Task<long> OpenAsync(
         IReadOnlyList<ReleaseTarget> targets,
         long rollbackTo,

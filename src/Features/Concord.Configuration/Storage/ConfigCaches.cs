@@ -27,5 +27,8 @@ public sealed class ConfigCaches
 
     internal LargeReleases Releases { get; } = new();
 
+    /// <summary>Each request of a review reads all open ones, and an apply may request a thousand.</summary>
+    internal LastDecoded OpenReviews { get; } = new();
+
     internal ForeignIndexCache ForeignNames { get; } = new();
 }

@@ -103,6 +103,8 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
 
     internal FactHistory Facts => caches.Facts;
 
+    internal LastDecoded OpenReviews => caches.OpenReviews;
+
     /// <summary>The names that are published now, without planned changes.</summary>
     internal ForeignIndex ForeignNames => caches.ForeignNames.At((_published ?? this).After(0));
 
