@@ -1,5 +1,3 @@
-using Concord.Tests.Rules;
-
 namespace Concord.IntegrationTests.Pages;
 
 /// <summary>Few journeys, because the start of a control plane costs more than any of its steps.</summary>
@@ -33,14 +31,6 @@ public sealed class KubernetesSyncTests
             "curl",
             .. morePrograms,
         ];
-        Assert.SkipUnless(programs.All(PageMachine.Has), $"needs {string.Join(", ", programs)}");
-        Assert.SkipUnless(await PageMachine.IsPossibleAsync(), "this system lets nobody make namespaces");
-        var script = Repository.Read($"tests/Concord.IntegrationTests/Pages/{name}");
-        using var machine = new PageMachine();
-
-        var (exitCode, output) = await machine.RunAsync([new(name, 1, "sh", [script], [])]);
-
-        Assert.True(exitCode == 0, output);
-        TestContext.Current.TestOutputHelper!.WriteLine(output);
+        await PageMachine.RunScriptAsync(name, programs);
     }
 }

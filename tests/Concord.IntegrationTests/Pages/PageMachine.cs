@@ -35,6 +35,20 @@ internal sealed class PageMachine : IDisposable
         && Has("unshare")
         && (await TestProcess.RunAsync("unshare", [.. Unshare, "ip", "link", "set", "lo", "up"])).ExitCode == 0;
 
+    /// <summary>Runs a script of this folder on a new machine. It must succeed.</summary>
+    public static async Task RunScriptAsync(string name, params string[] programs)
+    {
+        Assert.SkipUnless(programs.All(Has), $"needs {string.Join(", ", programs)}");
+        Assert.SkipUnless(await IsPossibleAsync(), "this system lets nobody make namespaces");
+        var script = Repository.Read($"tests/Concord.IntegrationTests/Pages/{name}");
+        using var machine = new PageMachine();
+
+        var (exitCode, output) = await machine.RunAsync([new(name, 1, "sh", [script], [])]);
+
+        Assert.True(exitCode == 0, output);
+        TestContext.Current.TestOutputHelper!.WriteLine(output);
+    }
+
     /// <summary>Runs the blocks in order and stops at the first failure.</summary>
     public async Task<(int ExitCode, string Output)> RunAsync(IReadOnlyList<PageBlock> blocks)
     {
