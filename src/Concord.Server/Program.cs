@@ -69,7 +69,11 @@ static async Task<int> RunAsync(ServerOptions options, CancellationToken cancell
                     .Select(url => url.GetLeftPart(UriPartial.Authority))
             )
         );
-        if (options.Dev)
+        if (options.Load.Length > 0)
+        {
+            Console.WriteLine(server.ClientUrls[0].GetLeftPart(UriPartial.Authority));
+        }
+        else if (options.Dev)
         {
             await DemonstrationApplication.SeedAsync(server.Services, cancellation);
             Console.WriteLine(
@@ -101,7 +105,7 @@ static (string Text, int ExitCode)? Explain(Exception error, ServerOptions optio
     {
         StorageDamagedException or StorageMismatchException or UnknownEntryException => (error.Message, ExitCode.Data),
         DiskInUseException => ($"--data-dir: {error.Message}", ExitCode.Data),
-        FoundingException => (error.Message, ExitCode.Settings),
+        FoundingException or LoadException => (error.Message, ExitCode.Settings),
         SocketException => ($"--listen-peer-urls: {error.Message}. {BindRemedy(error)}", ExitCode.Settings),
         GossipPortException => (error.Message, ExitCode.Settings),
         TlsFilesException or ExposureException or MasterKeyException => (error.Message, ExitCode.Settings),

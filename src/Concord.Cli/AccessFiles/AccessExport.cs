@@ -5,7 +5,7 @@ namespace Concord.Cli.AccessFiles;
 internal static class AccessExport
 {
     /// <summary>The text of <see cref="AccessReader.FileName"/>, without the entries of other access files.</summary>
-    /// <returns>The text, and the stamps of its entries for the <see cref="Files.Manifest"/>.</returns>
+    /// <returns>The text, and the stamps of its entries for the <see cref="Configuration.Bulk.Manifest"/>.</returns>
     public static async Task<(string Text, SortedDictionary<string, string> Stamps)> ReadAsync(
         Invocation call,
         string root,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Files;
+using Concord.Configuration.Bulk;
 
 namespace Concord.Cli.AccessFiles;
 

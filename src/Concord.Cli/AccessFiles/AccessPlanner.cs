@@ -3,6 +3,7 @@ using Concord.Cli.Files;
 using Concord.Client;
 using Concord.Client.Approvals;
 using Concord.Client.Configs;
+using Concord.Configuration.Bulk;
 using JwtTrustRule = Concord.Protocol.V1.JwtTrustRule;
 
 namespace Concord.Cli.AccessFiles;

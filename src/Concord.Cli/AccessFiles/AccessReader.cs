@@ -5,6 +5,8 @@ using Concord.Cli.Kv;
 using Concord.Client.Approvals;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
+using Concord.Configuration.Bulk;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using ConfigurationGrant = Concord.Protocol.V1.ConfigurationGrant;
 using ConfigurationRight = Concord.Protocol.V1.ConfigurationRight;
@@ -25,7 +27,7 @@ internal sealed class AccessReader
     /// <summary>The access files of a directory, such as concord-access.yaml and concord-access.shop.yaml.</summary>
     public static List<string> FilesIn(string root) =>
         [
-            .. ConfigDirectory
+            .. ConfigFolder
                 .Entries(root)
                 .Where(static one =>
                     Path.GetFileName(one).StartsWith("concord-access", StringComparison.OrdinalIgnoreCase)
@@ -39,7 +41,7 @@ internal sealed class AccessReader
         var reader = new AccessReader();
         foreach (var file in files)
         {
-            reader.Add(YamlValue.Parse(file, ConfigDirectory.ReadText(file, DocumentFormat.Yaml)));
+            reader.Add(YamlValue.Parse(file, ConfigFolder.ReadText(file, ConfigFormat.Yaml)));
         }
 
         return reader._set;

@@ -124,19 +124,9 @@ internal static class DocumentFiles
         }
     }
 
-    /// <summary>
-    /// True for <c>.env</c> and <c>.env.production</c>. There the name shows the format, not the extension.
-    /// </summary>
-    public static bool IsEnv(string file) =>
-        Path.GetFileName(file) is var name
-        && (
-            name.Equals(".env", StringComparison.OrdinalIgnoreCase)
-            || name.StartsWith(".env.", StringComparison.OrdinalIgnoreCase)
-        );
-
     /// <summary>The format by the name of a file, or <see cref="DocumentFormat.Unspecified"/>.</summary>
     public static DocumentFormat FormatByName(string file) =>
-        IsEnv(file) ? DocumentFormat.Env : DocumentFormats.FromExtension(Path.GetExtension(file));
+        DocumentExtensions.IsEnv(file) ? DocumentFormat.Env : DocumentFormats.FromExtension(Path.GetExtension(file));
 
     /// <summary>The text of a file that shows its encoding, or null.</summary>
     private static string? OwnText(ReadOnlySpan<byte> bytes, DocumentFormat format)

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Concord.Client.Configs;
 using Concord.Documents.Formats;
+using Concord.Shared.Text;
 
 namespace Concord.Cli.Config;
 
@@ -59,7 +60,7 @@ internal static partial class ImportFiles
 
         foreach (var file in Directory.GetFiles(directory).Order(StringComparer.Ordinal))
         {
-            if (DocumentFiles.IsEnv(file))
+            if (DocumentExtensions.IsEnv(file))
             {
                 skipped.Add(
                     new(
@@ -117,7 +118,7 @@ internal static partial class ImportFiles
             : throw new CommandException(
                 ExitCode.Usage,
                 $"'{directory}' holds no file to import.",
-                skipped.FirstOrDefault(static file => DocumentFiles.IsEnv(file.File)) is { File: not null } env
+                skipped.FirstOrDefault(static file => DocumentExtensions.IsEnv(file.File)) is { File: not null } env
                     ? $"{env.File} is left out: {env.Reason}"
                     : "Files with these extensions are imported: "
                         + string.Join(

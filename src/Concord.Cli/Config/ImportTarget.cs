@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Concord.Client.Configs;
 using Concord.Migration.Model;
+using Concord.Shared.Text;
 
 namespace Concord.Cli.Config;
 
@@ -33,7 +34,7 @@ internal sealed partial record ImportTarget(ConfigurationPath Path, Configuratio
     public static ImportTarget Of(string file, Scope scope)
     {
         var name = System.IO.Path.GetFileNameWithoutExtension(file);
-        var isEnv = DocumentFiles.IsEnv(file);
+        var isEnv = DocumentExtensions.IsEnv(file);
         var literal = PathOf(file, scope.Application!, scope.Environment!, isEnv ? ServiceName : name);
         var environment =
             isEnv ? DotEnv().Match(System.IO.Path.GetFileName(file)).Groups[1].Value

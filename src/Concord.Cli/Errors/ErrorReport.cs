@@ -3,6 +3,7 @@ using Concord.Backups;
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Configs;
+using Concord.Documents.Model;
 using Concord.Migration.Model;
 using Concord.Storage;
 
@@ -61,6 +62,10 @@ internal sealed record ErrorReport
                 Message = failure.Message,
                 Remedy = failure.Remedy,
             },
+            ConfigException { Error: var file } => Of(
+                new CommandException(ExitCode.Usage, file.Message, file.Remedy),
+                call
+            ),
             ConcordServerException refused when ServerErrors.RefusesToken(refused) && call.Session is not null => Of(
                 refused
             ) with

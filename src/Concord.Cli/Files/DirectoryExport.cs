@@ -1,6 +1,7 @@
 using Concord.Cli.AccessFiles;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
+using Concord.Configuration.Bulk;
 using Concord.Documents.Model;
 using Bulk = Concord.Configuration.Bulk;
 using V1 = Concord.Protocol.V1;

@@ -1,4 +1,5 @@
 using Concord.Client.Configs;
+using Concord.Configuration.Bulk;
 using Concord.Documents.Model;
 
 namespace Concord.Cli.Files;
@@ -30,7 +31,7 @@ internal sealed class DirectoryLayout(string root)
         return entry with { References = references };
     }
 
-    public string SchemaOf(string application) => Path.Join(Folder(root, application), ConfigDirectory.SchemaFile);
+    public string SchemaOf(string application) => Path.Join(Folder(root, application), ApplicationFiles.SchemaFile);
 
     /// <summary>The present file if it has the format, and otherwise a new one.</summary>
     public string FileFor(ConfigurationPath path, DocumentFormat format) =>

@@ -1,5 +1,6 @@
 using System.Text;
 using Concord.Client.Configs;
+using Concord.Configuration.Bulk;
 using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.Files;

@@ -3,10 +3,8 @@ using Concord.Cli.Config;
 using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
-using Concord.Documents.Formats;
+using Concord.Configuration.Bulk;
 using Concord.Documents.Model;
-using Bulk = Concord.Configuration.Bulk;
-using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.Files;
 
@@ -28,14 +26,7 @@ internal sealed class ValidateCommand : CliCommand
     protected override Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var directory = new ConfigDirectory(call.Get(_directory));
-        var check = new Bulk.OfflineCheck([
-            .. directory.Applications.Select(static one => new Bulk.ApplicationFiles(
-                one.Name,
-                [.. one.Documents.Select(FileOf)],
-                one.HasSchema ? one.Schema : null,
-                one.Stamp
-            )),
-        ]);
+        var check = new OfflineCheck(directory.Files);
         var errors = check.Errors.Select(Report).ToList();
         if (call.WantsJson)
         {
@@ -53,18 +44,6 @@ internal sealed class ValidateCommand : CliCommand
 
         return Task.FromResult(errors.Count == 0 ? ExitCode.Ok : ExitCode.Usage);
     }
-
-    private static Bulk.ConfigFile FileOf(V1.BundledDocument one) =>
-        new(
-            ConfigPath.Parse(one.Id.ToRecord().ToString()),
-            new((ConfigFormat)one.Document.Format, one.Document.Content)
-            {
-                KeepsReferences =
-                    one.Document.References == V1.References.Unspecified
-                        ? null
-                        : one.Document.References == V1.References.Keep,
-            }
-        );
 
     private static ErrorReport Report(ConfigError error) =>
         new()

@@ -1,3 +1,5 @@
+using Concord.Shared.Text;
+
 namespace Concord.Client.Configs;
 
 /// <summary>The names and file extensions of the formats.</summary>
@@ -56,17 +58,6 @@ internal static class DocumentFormats
     public static DocumentFormat FromExtension(string extension)
     {
         ArgumentNullException.ThrowIfNull(extension);
-        return extension.ToLowerInvariant() switch
-        {
-            ".json" or ".jsonc" => DocumentFormat.Json,
-            ".yaml" or ".yml" => DocumentFormat.Yaml,
-            ".properties" => DocumentFormat.Properties,
-            ".toml" => DocumentFormat.Toml,
-            ".xml" or ".config" => DocumentFormat.Xml,
-            ".ini" => DocumentFormat.Ini,
-            ".env" => DocumentFormat.Env,
-            ".txt" => DocumentFormat.Text,
-            _ => DocumentFormat.Unspecified,
-        };
+        return FromName(DocumentExtensions.FormatOf(extension));
     }
 }

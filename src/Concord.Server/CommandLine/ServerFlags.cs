@@ -574,6 +574,14 @@ internal static class ServerFlags
             static (ref o, text) =>
                 FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) => o with { Dev = v == "true" })
         ),
+        new(
+            "load",
+            "DIR",
+            "With --dev: serve this directory of configuration files, with temporary data, and print the address. "
+                + "The port is a free one unless --listen-client-urls is set",
+            o => o.Load,
+            static (ref o, text) => FlagValue.NotEmpty(text, ref o, static (o, v) => o with { Load = v })
+        ),
         .. EtcdFlags.All,
     ];
 

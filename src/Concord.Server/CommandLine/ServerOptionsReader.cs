@@ -152,6 +152,18 @@ internal static class ServerOptionsReader
             options = options with { QuotaBackendBytes = ResourceLimits.QuotaBytes(ProcessLimits.MemoryBytes) };
         }
 
+        if (options.Load.Length > 0)
+        {
+            // The files must not replace stored settings, and the container image always names a data directory.
+            options = options with
+            {
+                DataDir = "",
+                ListenClientUrls = given.Contains("listen-client-urls")
+                    ? options.ListenClientUrls
+                    : [new("http://127.0.0.1:0")],
+            };
+        }
+
         return options.DataDir.Length == 0 && !options.Dev
             ? options with
             {
@@ -172,6 +184,11 @@ internal static class ServerOptionsReader
                     + $"a few late heartbeats would start elections; "
                     + $"set it to {FlagValue.Show(10 * options.HeartbeatInterval)} or more"
             );
+        }
+
+        if (options.Load.Length > 0 && (!options.Dev || options.HasPeerPort || options.BootstrapsAutomatically))
+        {
+            yield return new("--load", "is for a single server with --dev; fill a cluster with 'concord apply'");
         }
 
         if (options.ForceNewCluster && options.Engine is not null)

@@ -12,6 +12,7 @@ using Concord.Replica.Peers;
 using Concord.Server.Administration;
 using Concord.Server.Bootstrap;
 using Concord.Server.CommandLine;
+using Concord.Server.Demonstration;
 using Concord.Server.Hosting.Logging;
 using Concord.Server.Members;
 using Concord.Server.Secrets;
@@ -205,6 +206,12 @@ internal sealed class ConcordServer : IAsyncDisposable
                 {
                     new RegionLog(logging.CreateLogger<RegionDirectory>()).Left();
                 }
+            }
+
+            if (options.Load.Length > 0)
+            {
+                // Before the port opens, because a service that finds no settings fails at once.
+                await DirectoryLoad.RunAsync(app.Services, options.Load, cancellation);
             }
 
             try

@@ -327,6 +327,9 @@ public sealed record ServerOptions
     /// A server to try things with: temporary data unless <see cref="DataDir"/> is set, and demonstration content.
     /// </summary>
     public bool Dev { get; init; }
+
+    /// <summary>The directory that a <see cref="Dev"/> server serves instead of the demonstration, or empty.</summary>
+    public string Load { get; init; } = "";
 }
 
 /// <summary>One entry of <c>--initial-cluster</c>.</summary>

@@ -38,6 +38,22 @@ public sealed class ServerOptionsReaderTests
     }
 
     [Fact]
+    public void A_loaded_directory_gets_a_free_port_and_never_meets_stored_data()
+    {
+        (_flags["load"], _environment["CONCORD_DATA_DIR"]) = ("config", "production");
+        Assert.Equal("--load", Assert.Single(Read().Problems).Where);
+
+        _flags["dev"] = "true";
+        Assert.True(ReadValid() is { DataDir: "", ListenClientUrls: [{ Port: 0 }] });
+
+        _environment["CONCORD_LISTEN_CLIENT_URLS"] = "http://127.0.0.1:2379";
+        Assert.Equal(2379, ReadValid().ListenClientUrls[0].Port);
+
+        _flags["initial-cluster-state"] = "existing";
+        Assert.Contains("--load", Read().Problems.Select(static one => one.Where));
+    }
+
+    [Fact]
     public void Flags_win_over_the_environment_and_that_over_the_file()
     {
         _flags["config-file"] = WriteFile(

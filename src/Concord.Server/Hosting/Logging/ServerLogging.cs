@@ -59,6 +59,14 @@ internal static class ServerLogging
             logging.Services.Configure<ConsoleLoggerOptions>(console =>
                 console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite
             );
+            if (options.Load.Length > 0)
+            {
+                // Standard output has only the address, for the test that has started the server.
+                logging.Services.Configure<ConsoleLoggerOptions>(console =>
+                    console.LogToStandardErrorThreshold = LogLevel.Trace
+                );
+            }
+
             logging.Services.GuardConsoleFromFloods();
         });
 }

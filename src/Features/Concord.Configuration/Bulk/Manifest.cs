@@ -1,20 +1,20 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Concord.Configuration.Bulk;
+using Concord.Configuration.Model;
 using Concord.Documents.Model;
 
-namespace Concord.Cli.Files;
+namespace Concord.Configuration.Bulk;
 
 /// <param name="Exported">The stamp of its last export.</param>
 /// <param name="References">keep or fill, by ENV/NAME.</param>
-internal sealed record ManifestEntry(string? Exported = null, Dictionary<string, string>? References = null)
+public sealed record ManifestEntry(string? Exported = null, Dictionary<string, string>? References = null)
 {
     /// <summary>The stamps of single files, by ENV/NAME or "schema.json". A pull writes them.</summary>
     public SortedDictionary<string, string>? Known { get; init; }
 }
 
 /// <summary>The optional file that says what the documents of a directory cannot say themselves.</summary>
-internal sealed record Manifest
+public sealed record Manifest
 {
     public const string FileName = "concord.json";
 
@@ -53,17 +53,17 @@ internal sealed record Manifest
             read.Ignore?.ForEach(static pattern => PathPattern.Parse(pattern, "ignore"));
             return read;
         }
-        catch (ConfigException e)
+        catch (ConfigException e) when (e.Error.Field == "ignore")
         {
-            throw new CommandException(ExitCode.Usage, $"'{file}', in 'ignore': {e.Error.Message}", e.Error.Remedy);
+            throw Refusal.Invalid($"'{file}', in 'ignore': {e.Error.Message}", "", e.Error.Remedy);
         }
         catch (JsonException e)
         {
             throw Invalid($"see line {e.LineNumber + 1}, at {e.Path}");
         }
 
-        CommandException Invalid(string reason) =>
-            new(ExitCode.Usage, $"'{file}' is not valid: {reason}.", "Correct it, or delete it and export again.");
+        ConfigException Invalid(string reason) =>
+            Refusal.Invalid($"'{file}' is not valid: {reason}.", "", "Correct it, or delete it and export again.");
     }
 
     public string ToText() => JsonSerializer.Serialize(this, ManifestJson.Default.Manifest) + "\n";
