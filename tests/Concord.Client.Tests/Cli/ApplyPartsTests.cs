@@ -101,6 +101,15 @@ public sealed class ApplyPartsTests : GitTest
     }
 
     [Fact]
+    public async Task A_new_service_with_a_schema_is_applied_whole_although_its_documents_have_different_parts()
+    {
+        Write("shop/schema.json", """{"required": ["url"]}""");
+        Commit("shop/default host=db", "shop/prod url=${host}", "shop/prod/limits pool=1");
+
+        Assert.Equal(["release 1: shop/default shop/prod shop/prod/limits"], await PartsAsync());
+    }
+
+    [Fact]
     public async Task A_selection_limits_changes_prune_and_drift_but_takes_no_half_of_a_moved_key()
     {
         Commit("shop/default d=1", "shop/dev a=1", "shop/prod a=1", "shop/prod/old o=1", "mall/dev a=1");

@@ -32,13 +32,16 @@ internal sealed partial class Dependencies
             return;
         }
 
-        foreach (var scope in ReachedViews.ScopesOf(context))
-        {
-            context.Before.Checkpoint();
-            JoinIn(scope);
-        }
-
+        var views = ReachedViews.ScopesOf(context).Select(scope => (scope, Changes: JoinIn(scope))).ToList();
         JoinForeignNames();
+
+        // A schema judges the parts that the groups will become, so it comes last.
+        var scopes = context
+            .Change.Paths.GroupBy(GroupOf)
+            .Select(static group => (group, Scopes: string.Join(' ', group.Select(ScopeOf).Distinct())))
+            .SelectMany(static one => one.group, static (one, path) => (path, one.Scopes))
+            .ToDictionary();
+        views.ForEach(view => JoinBySchema(view.scope, [.. view.Changes.GroupBy(one => scopes[one.Path])]));
     }
 
     private ConfigState[] States => [_context.Baseline, _context.After];
@@ -67,8 +70,10 @@ internal sealed partial class Dependencies
     /// <summary>
     /// It takes all configurations and overlays as one view, because an instance may combine any of them.
     /// </summary>
-    private void JoinIn(Scope scope)
+    /// <returns>The changes that reach the scope.</returns>
+    private List<DocumentChange> JoinIn(Scope scope)
     {
+        _context.Before.Checkpoint();
         var key = new ViewKey(scope.Application, scope.Environment, [ConfigNames.DefaultName], Labels.Empty);
         var sides = States.Select(state => ViewLayers.Find(state, key)).OfType<ViewLayers>().ToList();
         var imports = sides.SelectMany(static side => side.FoundImports).ToHashSet();
@@ -76,7 +81,7 @@ internal sealed partial class Dependencies
         var changes = sources.SelectMany(source => _byScope[source]).Where(one => IsLayer(one.Path)).ToList();
         if (changes.Count < 2)
         {
-            return;
+            return changes;
         }
 
         var byKey = (
@@ -86,7 +91,6 @@ internal sealed partial class Dependencies
         ).ToLookup(static one => one.touched, static one => one.change);
         JoinByKeys(scope, byKey);
         JoinByReferences([.. sources.SelectMany(ReferencesIn).Where(one => IsLayer(one.Path))], byKey);
-        JoinBySchema(scope, changes);
 
         // A list of imports replaces that of the defaults, and needs the documents that it names.
         var moved = MovedImports(sides);
@@ -96,6 +100,7 @@ internal sealed partial class Dependencies
                 ? []
                 : lists.Concat(changes.Where(one => moved.Contains(new(one.Path.Application, one.Path.Name))))
         );
+        return changes;
 
         bool IsLayer(ConfigPath path) =>
             path.Application == scope.Application || imports.Contains(new(path.Application, path.Name));
@@ -143,10 +148,10 @@ internal sealed partial class Dependencies
             one.IsPrefix ? keys.Where(key => key.StartsWith(one.Target, StringComparison.Ordinal)) : [one.Target];
     }
 
-    /// <summary>Joins all changes of a view if those of one environment alone would violate the schema there.</summary>
-    private void JoinBySchema(Scope scope, List<DocumentChange> changes)
+    /// <summary>Joins all changes of a view if one part of them alone would violate the schema there.</summary>
+    private void JoinBySchema(Scope scope, List<IEnumerable<DocumentChange>> batches)
     {
-        var batches = changes.GroupBy(static one => ScopeOf(one.Path)).ToList();
+        var changes = batches.SelectMany(static one => one).ToList();
         if (batches.Count < 2 || changes.DistinctBy(one => GroupOf(one.Path)).Count() < 2)
         {
             return;
@@ -167,9 +172,10 @@ internal sealed partial class Dependencies
                 .Select(batch =>
                     _context.Before.With(batch.Select(static one => new PlannedChange(one.Path, one.After)))
                 )
+                .Where(state => state.Heads(scope.Application, scope.Environment).Count > 0)
                 .SelectMany(Violations)
                 .ToList();
-            Join(partial.Count > 0 && partial.Except(States.SelectMany(Violations)).Any() ? changes : []);
+            Join(partial.Count > 0 && partial.Except(Violations(_context.After)).Any() ? changes : []);
 
             IEnumerable<(ViewKey, string, string)> Violations(ConfigState state) =>
                 from view in views
