@@ -106,7 +106,7 @@ public sealed class ApplyPartsTests : GitTest
         Write("shop/schema.json", """{"required": ["url"]}""");
         Commit("shop/default host=db", "shop/prod url=${host}", "shop/prod/limits pool=1");
 
-        Assert.Equal(["release 1: shop/default shop/prod shop/prod/limits"], await PartsAsync());
+        Assert.Equal(["release 1: shop/default shop/prod shop/prod/limits shop/schema.json"], await PartsAsync());
     }
 
     [Fact]
@@ -180,7 +180,7 @@ public sealed class ApplyPartsTests : GitTest
 
         Assert.Equal(["review 1: shop/prod/limits", "blocked: shop/prod"], await PartsAsync(Apply, 3));
         await RunAsync("pull DIR");
-        Assert.Equal(["review 1: shop/prod shop/prod/limits"], await PartsAsync());
+        Assert.Equal(["review 1: shop/prod shop/prod/limits shop/schema.json"], await PartsAsync());
 
         await RunAsync("review publish 1");
         Assert.Equal(("2", "9"), (await ValueAsync("shop/prod", "a"), await ValueAsync("shop/prod", "b")));

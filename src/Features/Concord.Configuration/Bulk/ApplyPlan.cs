@@ -76,7 +76,11 @@ internal sealed class ApplyPlan
     /// <summary>It has no parts and no impact yet.</summary>
     public ApplyReport Report()
     {
-        var shown = _files.Changes.FindAll(static one => one is { IsSelected: true, Error: null });
+        // The documents that wait for a rollout come last.
+        var shown = _files
+            .Changes.Where(static one => one is { IsSelected: true, Error: null })
+            .OrderBy(static one => one.Rollout)
+            .ToList();
         var differences = ContextOf(new(shown, []), isDryRun: true)
             .Differences.ToLookup(static one => one.Path, SecretDiffs.Masked);
         var schemas = _files.Schemas.FindAll(static one => (one.Before ?? one.After) is not null);
