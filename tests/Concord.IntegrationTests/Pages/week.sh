@@ -9,7 +9,7 @@ as() { CONCORD_USER=$1:$1 concord "${@:2}"; }
 expect() { [ "$2" = "$3" ] || { echo "$1 is '$2' instead of '$3'"; return 1; }; }
 
 # has APP/ENV KEY VALUE
-has() { expect "$2 of $1" "$(as lea config get "$1" -o json | jq -r --arg key "$2" '.settings[$key]')" "$3"; }
+has() { expect "$2 of $1" "$(as lea config get "$1" "$2" -o json | jq -r . || echo "exit code $?")" "$3"; }
 
 # merge AUTHOR MESSAGE [EXIT CODE]: commits the files, and runs the pipeline in a fresh clone.
 merge() {
@@ -70,7 +70,7 @@ for file in team/{stock,orders}/{dev,prod}/application.yaml; do printf '# Shown 
 merge ann 'First settings'
 has stock/dev Greeting hello
 if as ann review approve "$(review_of stock/prod)"; then exit 1; fi
-as lea review show "$(review_of stock/prod)" | grep -i 'no canary\|without a canary'
+as lea review show "$(review_of stock/prod)" 2>&1 | grep 'completes at once'
 for review in $(jq '.parts[].review // empty' applied.json | sort -u); do ship "$review" --wait; done
 has stock/prod Pool 4
 start 1
@@ -78,7 +78,7 @@ start 2
 
 day 'Tuesday: a flag that no instance follows'
 as ann flag on stock/prod fast --draft
-ship "$(as ann review request stock/prod -m 'Fast picking' -o json | jq .number)" --wait
+ship "$(as ann review request stock/prod -m 'Fast picking' -o json | jq .review.number)" --wait
 as lea flag list stock/prod | grep 'fast.* on'
 
 day 'Wednesday: a deployment replaces the canary of a rollout, and the other team merges meanwhile'
@@ -103,6 +103,7 @@ until_shown waiting as lea rollout status stock/prod
 as lea rollout continue stock/prod
 as lea rollout status stock/prod --wait
 has stock/prod Greeting welcome
+root audit list --action rollout.replace | grep stock/prod
 
 day 'Thursday: a hotfix blocks only its own document, until it is pulled'
 as otto config put stock/prod Greeting=sorry
@@ -117,7 +118,7 @@ merge ann 'Keep the notice'
 
 day 'Thursday: a secret that git never sees'
 echo hunter2 | as ann config put stock/prod Db:Password=- --secret
-ship "$(as ann review request stock/prod -m 'The database' -o json | jq .number)" --wait
+ship "$(as ann review request stock/prod -m 'The database' -o json | jq .review.number)" --wait
 
 day 'Friday: an abort in production leaves dev and the other team alone'
 echo 'Batch: 500' | tee -a team/stock/dev/application.yaml >>team/stock/prod/application.yaml
@@ -126,7 +127,7 @@ ship "$(review_of stock/prod)" --bake 1s,manual
 until_shown waiting as lea rollout status stock/prod
 as lea rollout abort stock/prod
 has stock/dev Batch 500
-has stock/prod Batch null
+has stock/prod Batch 'exit code 4'
 sed -i 's/moin/servus/' team/orders/dev/application.yaml
 merge bob 'Servus' 3
 has orders/dev Greeting servus
