@@ -180,7 +180,7 @@ public sealed class ApplyPartsTests : GitTest
 
         Assert.Equal(["review 1: shop/prod/limits", "blocked: shop/prod"], await PartsAsync(Apply, 3));
         await RunAsync("pull DIR");
-        Assert.Equal(["review 1: shop/prod shop/prod/limits shop/schema.json"], await PartsAsync());
+        Assert.Equal(["review 1: shop/prod shop/prod/limits"], await PartsAsync());
 
         await RunAsync("review publish 1");
         Assert.Equal(("2", "9"), (await ValueAsync("shop/prod", "a"), await ValueAsync("shop/prod", "b")));
