@@ -154,6 +154,7 @@ public sealed class DevCommandTests : IAsyncLifetime
             poll="$CONCORD_ENDPOINTS/v1/apps/shop/prod/effective/poll"
             curl -s -X POST "$poll" -H "Authorization: Bearer $CONCORD_TOKEN"
             curl -s -X POST "$poll" -H "Authorization: Bearer concord_other" -o /dev/null -w 'other: %{http_code}\n'
+            CONCORD_TOKEN=concord_other concord config get shop/dev || echo "other over gRPC: $?"
             concord kv put key value
             exit 9
             """
@@ -165,6 +166,7 @@ public sealed class DevCommandTests : IAsyncLifetime
             ["user: \n", "\"Greeting\":\"shared\"", "other: 403", "but not /etcdserverpb.KV/Put", "exit: 9"],
             part => Assert.Contains(part, output, StringComparison.Ordinal)
         );
+        Assert.Contains("other over gRPC: 6", output, StringComparison.Ordinal);
     }
 
     private static Task<string> ShowsAsync(TestProcess process, string part) =>

@@ -167,6 +167,22 @@ public sealed class ApplyPartsTests : GitTest
     }
 
     [Fact]
+    public async Task Forcing_a_document_keeps_the_hotfix_of_its_overlay()
+    {
+        const string Overlay = "shop/prod/application@zone=eu";
+        Commit("shop/prod a=1", $"{Overlay} b=1");
+        await RunAsync(Apply);
+        await ReleaseAsync("shop/prod", "a=hotfix");
+        await ReleaseAsync(Overlay, "b=hotfix");
+
+        Assert.Equal(
+            ["release 4: shop/prod", "blocked: shop/prod@zone=eu"],
+            await PartsAsync($"{Apply} --force shop/prod/application", 3)
+        );
+        Assert.Equal(["release 5: shop/prod@zone=eu"], await PartsAsync($"{Apply} --force {Overlay}"));
+    }
+
+    [Fact]
     public async Task A_hotfix_of_one_document_leaves_the_approval_of_its_review()
     {
         Commit("shop/prod a=1 b=1", "shop/prod/limits l=1");
@@ -205,10 +221,13 @@ public sealed class ApplyPartsTests : GitTest
     {
         Commit("shop/dev a=1", "shop/prod a=1 b=1");
         await RunAsync(Apply);
-        await RunAsync("policy set */prod --strategy canary");
+        await RunAsync(Protect);
         Commit("shop/dev a=2", "shop/prod a=2 b=1");
         await RunAsync(Apply);
-        await RunAsync("review publish 1");
+        await ApproveAsync(1);
+
+        // No instance is connected, so a rollout that a policy requires would complete at once.
+        await RunAsync("review publish 1 --strategy canary");
 
         Assert.Empty(await PartsAsync());
         Assert.Matches("No file needs a change", await RunAsync("pull DIR"));

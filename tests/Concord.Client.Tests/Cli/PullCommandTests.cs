@@ -110,6 +110,21 @@ public sealed class PullCommandTests : GitTest
     }
 
     [Fact]
+    public async Task A_file_gets_nothing_from_an_environment_that_may_not_be_read()
+    {
+        Commit("shop/dev a=1", "shop/prod a=1");
+        await RunAsync(Apply);
+        await ReleaseAsync("shop/dev", "a=2");
+        await ReleaseAsync("shop/prod", "a=hidden");
+        await RunAsync("role grant-config r read shop/dev");
+
+        await RunAsync("pull DIR", 6, "alice");
+        await RunAsync("pull DIR --env dev", user: "alice");
+
+        Assert.Equal(("a=2\n", "a=1\n"), (Read(FileOf("shop/dev")), Read(FileOf("shop/prod"))));
+    }
+
+    [Fact]
     public async Task An_error_leaves_all_files_as_they_were()
     {
         Commit("shop/dev a=1");

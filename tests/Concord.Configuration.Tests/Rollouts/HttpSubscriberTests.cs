@@ -1,9 +1,12 @@
 using System.Net;
 using System.Net.ServerSentEvents;
 using System.Text.Json.Nodes;
+using Concord.Configuration.Rollouts;
+using Concord.Configuration.Storage;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Rollouts;
 
@@ -153,6 +156,44 @@ public sealed class HttpSubscriberTests : IAsyncLifetime
         await _cluster.UntilAsync($"100% +{count} of {count} ", "rollout status shared/prod");
     }
 
+    [Theory]
+    [InlineData("goodbye", 1)]
+    [InlineData("rejection and goodbye", 0)]
+    [InlineData("crash", 0)]
+    public async Task Only_a_goodbye_without_a_rejection_excuses_a_missing_canary(string end, int excused)
+    {
+        using var handler = new SocketsHttpHandler { MaxResponseDrainSize = 0 };
+        using var http = new HttpClient(handler);
+        await using var stream = await http.GetStreamAsync(At(0, "effective/watch?instance=web"));
+        await using var events = EventsOf(stream);
+        await ReportAsync($$"""{"applied":{ {{Name(await NextAsync(events))}} } }""");
+        await _cluster.RollAsync("new", 0, "", "--steps 100 --bake 1h");
+        var staged = Name(await NextAsync(events));
+
+        // A canary may reject and leave between two rounds of the leader, so the test makes the next round itself.
+        var services = _cluster.Servers.Server(0).Services;
+        var observer = ActivatorUtilities.CreateInstance<RolloutObserver>(services);
+        var state = services.GetRequiredService<ConfigStore>().State();
+        var rollout = state.Rollout(2)!;
+        await ReportAsync(
+            end.StartsWith("rejection", StringComparison.Ordinal)
+                ? $$"""{"rejected":{ {{staged}}, "reason":"no such mode" } }"""
+                : $$"""{"applied":{ {{staged}} } }"""
+        );
+        await stream.DisposeAsync();
+        await _cluster.UntilAsync("web .*lost", "config instances shop/prod");
+        if (end != "crash")
+        {
+            await PostAsync(0, "goodbye?instance=web", "{}", HttpStatusCode.NoContent);
+        }
+
+        var seen = await observer.ObserveAsync(state, rollout, default);
+
+        Assert.Equal((1, excused), (seen.Fleet.Counts.Disconnected, Succession.Excused(rollout, seen).Count));
+
+        Task ReportAsync(string body) => PostAsync(0, "report?instance=web", body, HttpStatusCode.NoContent);
+    }
+
     [Fact]
     public async Task An_error_names_its_field()
     {
@@ -180,15 +221,18 @@ public sealed class HttpSubscriberTests : IAsyncLifetime
         return JsonNode.Parse(events.Current.Data)!;
     }
 
+    private static IAsyncEnumerator<SseItem<string>> EventsOf(Stream stream) =>
+        SseParser
+            .Create(stream)
+            .EnumerateAsync()
+            .Where(static one => one.EventType != "heartbeat")
+            .GetAsyncEnumerator();
+
     private Uri At(int member, string path) =>
         new(new(_cluster.Servers.ClientUrl(member)), $"/v1/apps/shop/prod/{path}");
 
     private async Task<IAsyncEnumerator<SseItem<string>>> WatchAsync(int member, string query) =>
-        SseParser
-            .Create(await _http.GetStreamAsync(At(member, $"effective/watch?{query}")))
-            .EnumerateAsync()
-            .Where(static one => one.EventType != "heartbeat")
-            .GetAsyncEnumerator();
+        EventsOf(await _http.GetStreamAsync(At(member, $"effective/watch?{query}")));
 
     private async Task<JsonNode> PostAsync(
         int member,
