@@ -90,6 +90,9 @@ internal sealed class AgentRegistryService(
         ServerCallContext context
     ) => upstream.PassAsync(options => _servers.SetMaintenanceAsync(request, options), context);
 
+    public override Task<AcknowledgeLossResponse> AcknowledgeLoss(LostService request, ServerCallContext context) =>
+        upstream.PassAsync(options => _servers.AcknowledgeLossAsync(request, options), context);
+
     public override Task<ConfigureServiceResponse> ConfigureService(
         ConfigureServiceRequest request,
         ServerCallContext context

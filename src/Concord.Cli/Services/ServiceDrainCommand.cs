@@ -26,7 +26,14 @@ internal sealed class ServiceDrainCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var (service, id, isOff) = (call.Get(_service), call.Get(_id), call.Get(_off));
-        var outcome = await call.Client.Registry.SetDrainAsync(service, id, !isOff, call.Get(_reason) ?? "", stop);
+        var outcome = await call.Client.Registry.SetDrainAsync(
+            service,
+            id,
+            !isOff,
+            call.Get(_reason) ?? "",
+            call.Author,
+            stop
+        );
         if (outcome.Warning is { } warning)
         {
             ServiceText.Warn(call, $"{warning} Undo the drain: concord service drain {service} {id} --off");

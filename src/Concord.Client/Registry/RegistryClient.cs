@@ -140,11 +140,13 @@ public sealed class RegistryClient
         string id,
         bool enabled,
         string reason = "",
+        string author = "",
         CancellationToken cancellationToken = default
     )
     {
         var request = new V1.SetDrainRequest
         {
+            Author = author,
             Service = service,
             Id = id,
             Enabled = enabled,

@@ -1,5 +1,6 @@
 using Concord.Admission;
 using Concord.Documents.Model;
+using Concord.Registry.Expiry;
 using Concord.Registry.Model;
 using Concord.Registry.Planning;
 using Concord.Registry.Push;
@@ -33,7 +34,7 @@ public sealed class RegistryReader(RegistryStore store)
     /// Lists the services whose names begin with a prefix. If a tag is given, a service must have an instance with that
     /// tag.
     /// </summary>
-    /// <param name="withZones">Also lists the zones that have instances, and every zone that is out of service.</param>
+    /// <param name="withZones">Also lists the zones that have instances or are out of service, and lost services.</param>
     public Task<ServicesPage> ServicesAsync(
         string prefix,
         string tag,
@@ -64,6 +65,9 @@ public sealed class RegistryReader(RegistryStore store)
                 : [];
             return TryHold(BytesOf(services) + (ZoneBytes * zones.Count))
                 ? new(services, zones, next, state.Revision)
+                {
+                    Lost = withZones ? LostServices.In(state, query.Prefix) : [],
+                }
                 : throw new StoreException(
                     StoreFailure.TooManyRequests,
                     $"{MemoryBudget.ExhaustedMessage} A list of fewer than {services.Count} services needs less."
@@ -211,4 +215,7 @@ public sealed record ServicesPage(
     IReadOnlyList<ZoneView> Zones,
     string Next,
     long Revision
-);
+)
+{
+    public IReadOnlyList<LostService> Lost { get; init; } = [];
+}

@@ -101,6 +101,12 @@ public sealed class RegistryRights(AccessRights rights, string user)
         return Write(key);
     }
 
+    /// <param name="id">Empty for the whole service.</param>
+    public bool MayMaintain(string service, string id) =>
+        rights.Allows(Access.Write, KeyRange.Single(RegistryKeys.Maintenance(service, id)));
+
+    public bool MayMaintainZone(string zone) => rights.Allows(Access.Write, KeyRange.Single(RegistryKeys.Zone(zone)));
+
     public void RequireMaintain(string service, string id) =>
         Require(Access.Write, KeyRange.Single(RegistryKeys.Maintenance(service, id)), $"maintain {service}/{id}");
 

@@ -1,4 +1,5 @@
 using Concord.Mvcc;
+using Concord.Registry.Expiry;
 using Concord.Registry.Model;
 using Concord.Registry.Planning;
 using Concord.Registry.Records;
@@ -302,12 +303,18 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
         bool enabled,
         string reason,
         bool dryRun,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        string author = ""
     )
     {
         RegistryNames.Text(reason, RegistryLimits.ReasonCharacters, "reason");
+        RegistryNames.Text(author, RegistryLimits.AuthorCharacters, "author");
         var warning = "";
-        var audit = RegistryAudit.OfOperator(enabled ? "instance.drain" : "instance.undrain", service, id, 0, reason);
+        var audit = new AuditEvent(enabled ? "instance.drain" : "instance.undrain", $"{service}/{id}")
+        {
+            Reason = reason,
+            Author = author,
+        };
         var revision = await WriteAsync(Plan, $"{service}/{id}", cancellation, audit);
         var after = (await store.ReadToServeAsync(cancellation)).Instance(service, id);
         return new(revision, after?.State ?? InstanceState.Draining, warning);
@@ -486,6 +493,22 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
             RegistryAudit.Maintenance("instance", $"{service}/{id}", enabled, reason, author)
         );
     }
+
+    /// <summary>What it would mean for callers to take an instance out of service. It writes nothing.</summary>
+    public async Task<string> MaintenanceWarningAsync(string service, string id, CancellationToken cancellation)
+    {
+        var state = await store.ReadAsync(cancellation);
+        state.Rights.RequireMaintain(service, id);
+        return state.Instance(service, id) is { } known ? DrainPlanner.Warning(state, known) : "";
+    }
+
+    public Task<long?> AcknowledgeAsync(LostService lost, CancellationToken cancellation) =>
+        WriteAsync(
+            state => LostServices.Acknowledge(state, lost),
+            lost.Service,
+            cancellation,
+            new("service.acknowledge", lost.Service) { Detail = lost.Environment }
+        );
 
     public Task<long?> MaintainZoneAsync(
         string zone,

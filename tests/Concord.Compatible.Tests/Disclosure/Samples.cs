@@ -88,6 +88,7 @@ internal static partial class Samples
         - RPC Registry/SetDrain {"service":"shop","id":"a","enabled":true,"dryRun":true}
         - RPC Registry/Deregister {"service":"shop","id":"new"}
         - RPC Registry/SetMaintenance {"instance":{"service":"shop","id":"a"} }
+        - RPC Registry/AcknowledgeLoss {"service":"shop"}
         - RPC Registry/ConfigureService {"service":"shop"}
         RPC Registry/ListServiceInstances {"filter":{"service":"shop"} }
         RPC Registry/ListServiceInstances {"filter":{"service":"shop","environment":"prod"} }

@@ -250,7 +250,7 @@ public sealed class RegistrationTests : IAsyncDisposable
         Assert.NotNull(await _centre.Store.TryWriteAsync(plan, default));
 
         var kept = _centre.View.Get("/concord/registry/maintenance/instances/orders/a"u8);
-        Assert.Equal(left, kept is null ? null : RegistryRecords.DecodeMaintenance(kept.ValueSpan));
+        Assert.Equal(left, kept is null ? null : RegistryRecords.DecodeMaintenance(kept.ValueSpan).Reason);
     }
 
     [Fact]

@@ -222,7 +222,7 @@ public sealed class RegistryRoomTests : IAsyncDisposable
             read,
             RegistryRecords
                 .DecodeMaintenance(RegistryRecords.Encode(new MaintenanceRecord(new('r', written), "", 1)))
-                .Length
+                .Reason.Length
         );
 
     [Fact]

@@ -368,6 +368,7 @@ internal static class WaysInData
         ["concord.v1.Registry/SetDrain"] = ("e", static _ => new SetDrainRequest { Service = "shop", Id = "none" }),
         ["concord.v1.Registry/Deregister"] = ("e", static _ => new DeregisterRequest { Service = "shop", Id = "none" }),
         ["concord.v1.Registry/SetMaintenance"] = ("", static _ => new SetMaintenanceRequest { Zone = "z" }),
+        ["concord.v1.Registry/AcknowledgeLoss"] = ("", static _ => new LostService { Service = "shop" }),
         ["concord.v1.Registry/ConfigureService"] = ("", static _ => new ConfigureServiceRequest { Service = "shop" }),
         ["concord.v1.Registry/ListServices"] = ("grep", static _ => new ListServicesRequest()),
         ["concord.v1.Registry/ListServiceInstances"] = ("rep", static _ => new ListServiceInstancesRequest

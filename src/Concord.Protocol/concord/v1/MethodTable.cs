@@ -115,6 +115,7 @@ internal static class MethodTable
             ["Registry/SetDrain"] = Forwarded,
             ["Registry/Deregister"] = Forwarded,
             ["Registry/SetMaintenance"] = Forwarded,
+            ["Registry/AcknowledgeLoss"] = Forwarded,
             ["Registry/ConfigureService"] = Forwarded,
             ["Registry/ListServices"] = Read | Forwarded,
             ["Registry/ListServiceInstances"] = Read | Forwarded,

@@ -116,6 +116,10 @@ public sealed class ExpirySweeper(
                     .Select(static one => one.Service)
             );
             _lastScan = time.GetTimestamp();
+            foreach (var plan in LostServices.ForgetReturned(state))
+            {
+                await store.TryWriteAsync(plan, cancellation);
+            }
         }
 
         foreach (var part in services.Chunk(ServicesAtOnce))
@@ -192,6 +196,11 @@ public sealed class ExpirySweeper(
             critical += await IsWrittenAsync(RegistryPlanner.Expire(part, [], now), turned: part.Length)
                 ? part.Length
                 : 0;
+        }
+
+        foreach (var plan in LostServices.Mark(state, instances, verdict.Gone))
+        {
+            await store.TryWriteAsync(plan, cancellation);
         }
 
         foreach (var part in verdict.Gone.Chunk(PerTransaction))

@@ -26,6 +26,11 @@ public sealed record RegistryInstance(
     /// <summary>The revision of a maintenance that ends with the instance. 0 if there is none.</summary>
     public long BoundMaintenanceRevision { get; init; }
 
+    /// <summary>0 if the instance is in service, or if the time is not known.</summary>
+    public long MaintenanceSinceUnixMs { get; init; }
+
+    public long StateSinceUnixMs => MaintenanceSinceUnixMs > 0 ? MaintenanceSinceUnixMs : Record.StateSinceUnixMs;
+
     public InstanceState State => Maintenance is null ? Record.State : InstanceState.Maintenance;
 
     /// <summary>Empty if the instance serves all environments.</summary>

@@ -87,7 +87,7 @@ internal static class MaintenancePlanner
                 );
         }
 
-        return present is not null && RegistryRecords.DecodeMaintenance(present.ValueSpan) == record.Reason
+        return present is not null && RegistryRecords.DecodeMaintenance(present.ValueSpan).Reason == record.Reason
             ? null
             : RegistryPlanner.Known(
                 [RegistryPlan.At(key, present?.ModRevision ?? 0)],

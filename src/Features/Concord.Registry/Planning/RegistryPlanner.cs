@@ -149,7 +149,7 @@ public static class RegistryPlanner
         if (
             known is null
             && state.Get(RegistryKeys.Maintenance(service, id)) is { } left
-            && MaintenanceRecord.EndsWithInstance(RegistryRecords.DecodeMaintenance(left.ValueSpan))
+            && MaintenanceRecord.EndsWithInstance(RegistryRecords.DecodeMaintenance(left.ValueSpan).Reason)
         )
         {
             writes.Add(MaintenancePlanner.End(service, id, left.ModRevision));

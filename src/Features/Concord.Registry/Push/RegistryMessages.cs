@@ -36,7 +36,7 @@ public static class RegistryMessages
             Check = Check(instance.Record.FirstCheck),
             Revision = instance.Revision,
             RegisteredUnixMs = instance.Record.RegisteredUnixMs,
-            StateSinceUnixMs = instance.Record.StateSinceUnixMs,
+            StateSinceUnixMs = instance.StateSinceUnixMs,
             Held = instance.IsHeld,
             Node = instance.Record.Node ?? "",
         };

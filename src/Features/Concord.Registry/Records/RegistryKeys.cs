@@ -17,6 +17,7 @@ namespace Concord.Registry.Records;
 /// /concord/registry/checkers/MEMBER                    empty, on a lease: the member runs health checks
 /// /concord/registry/agents/NODE/USER                   empty, on a lease: an agent runs health checks as this user
 /// /concord/check-requests/SERVICE/ID                   its CheckRequests; no permission for the registry shows them
+/// /concord/lost-services/SERVICE/ENV                   empty: its last instance there has expired (LostServices)
 /// </code>
 /// </summary>
 internal static class RegistryKeys

@@ -60,11 +60,11 @@ internal static class RegistryRecords
         Read(value, Json.InstanceRecord) is { } record && IsWhole(record) ? WithinLimits(record) : null;
 
     /// <summary>The reason for the maintenance. An unreadable or too long record still means maintenance.</summary>
-    public static string DecodeMaintenance(ReadOnlySpan<byte> value) =>
+    public static MaintenanceRecord DecodeMaintenance(ReadOnlySpan<byte> value) =>
         value.Length <= MaintenanceBytesMax
-        && Read(value, Json.MaintenanceRecord)?.Reason is { Length: <= RegistryLimits.ReasonCharacters } reason
-            ? reason
-            : "maintenance";
+        && Read(value, Json.MaintenanceRecord) is { Reason.Length: <= RegistryLimits.ReasonCharacters } record
+            ? new(record.Reason, "", Math.Clamp(record.TimeUnixMs, 0, UnixMsMax))
+            : new("maintenance", "", 0);
 
     /// <summary>Null if the value is not a record of a service.</summary>
     public static ServiceRecord? DecodeService(ReadOnlySpan<byte> value) => Read(value, Json.ServiceRecord);

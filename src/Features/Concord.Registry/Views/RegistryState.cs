@@ -22,7 +22,7 @@ public sealed class RegistryState(KeySpaceView store, RegistryRights rights, lon
     private const long ChangesOfAllKeysMax = 50_000;
 
     private long _replacedBytes;
-    private Dictionary<string, string>? _zones;
+    private Dictionary<string, MaintenanceRecord>? _zones;
     private Chosen? _chosen;
 
     public KeySpaceView Store => store;
@@ -32,7 +32,7 @@ public sealed class RegistryState(KeySpaceView store, RegistryRights rights, lon
     public long Revision => revision == 0 ? store.Revision : revision;
 
     /// <summary>The zones that are out of service, and why.</summary>
-    public IReadOnlyDictionary<string, string> ZonesOut =>
+    public IReadOnlyDictionary<string, MaintenanceRecord> ZonesOut =>
         _zones ??= Range(RegistryKeys.Zones)
             .DistinctBy(ZoneOf)
             .ToDictionary(ZoneOf, static item => RegistryRecords.DecodeMaintenance(item.ValueSpan));
@@ -183,7 +183,7 @@ public sealed class RegistryState(KeySpaceView store, RegistryRights rights, lon
         where names[^1] == service
         select names[0];
 
-    private long Count(KeyRange range) =>
+    internal long Count(KeyRange range) =>
         store.Range(new RangeOperation(range) { CountOnly = true, Revision = revision }, out var found)
         == StoreError.None
             ? found!.Count
@@ -191,7 +191,7 @@ public sealed class RegistryState(KeySpaceView store, RegistryRights rights, lon
 
     /// <exception cref="HistoryCompactedException">The state was asked for at a revision that history does not
     /// hold.</exception>
-    private IReadOnlyList<KeyVersion> Range(KeyRange range)
+    internal IReadOnlyList<KeyVersion> Range(KeyRange range)
     {
         var error = store.Range(new RangeOperation(range) { Revision = revision }, out var result);
         var items = error == StoreError.None ? result!.Items : throw new HistoryCompactedException();
@@ -262,24 +262,24 @@ public sealed class RegistryState(KeySpaceView store, RegistryRights rights, lon
         KeyVersion? maintenance
     )
     {
-        var reason = maintenance is null ? null : RegistryRecords.DecodeMaintenance(maintenance.ValueSpan);
-        return
-            IsName(service) && IsName(id) && (revision == 0 ? RecordCache.Instance(item) : Earlier(item)) is { } record
-            ? new(
-                service,
-                id,
-                record,
-                item.ModRevision,
-                beat?.ModRevision ?? 0,
-                beat?.Lease.Value ?? 0,
-                reason ?? ZoneReason(record.Zone)
-            )
-            {
-                StoredBytes = item.KeySpan.Length + item.ValueSpan.Length,
-                BoundMaintenanceRevision =
-                    reason is not null && MaintenanceRecord.EndsWithInstance(reason) ? maintenance!.ModRevision : 0,
-            }
-            : null;
+        if (
+            !IsName(service)
+            || !IsName(id)
+            || (revision == 0 ? RecordCache.Instance(item) : Earlier(item)) is not { } record
+        )
+        {
+            return null;
+        }
+
+        var own = maintenance is null ? null : RegistryRecords.DecodeMaintenance(maintenance.ValueSpan);
+        var kept = own ?? MaintenanceOfZone(record.Zone);
+        return new(service, id, record, item.ModRevision, beat?.ModRevision ?? 0, beat?.Lease.Value ?? 0, kept?.Reason)
+        {
+            StoredBytes = item.KeySpan.Length + item.ValueSpan.Length,
+            BoundMaintenanceRevision =
+                own is not null && MaintenanceRecord.EndsWithInstance(own.Reason) ? maintenance!.ModRevision : 0,
+            MaintenanceSinceUnixMs = kept?.TimeUnixMs ?? 0,
+        };
     }
 
     /// <exception cref="HistoryCompactedException">Too many records were replaced since the revision.</exception>
@@ -296,7 +296,7 @@ public sealed class RegistryState(KeySpaceView store, RegistryRights rights, lon
     private static string ZoneOf(KeyVersion item) => RegistryKeys.Tail(item, RegistryKeys.ZoneMaintenancePrefix);
 
     /// <summary>A single instance reads only its own zone, because decoding a thousand takes milliseconds.</summary>
-    private string? ZoneReason(string zone) =>
+    private MaintenanceRecord? MaintenanceOfZone(string zone) =>
         zone.Length == 0 ? null
         : _zones is { } all ? all.GetValueOrDefault(zone)
         : Get(RegistryKeys.Zone(zone)) is { } item && !RegistryKeys.IsTooLong(item)

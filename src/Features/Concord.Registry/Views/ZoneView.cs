@@ -1,4 +1,5 @@
 using Concord.Registry.Model;
+using Concord.Registry.Records;
 
 namespace Concord.Registry.Views;
 
@@ -9,7 +10,7 @@ public sealed record ZoneView(string Name, int Total, int Healthy, string? Reaso
     /// <param name="zonesOut">The zones that are out of service. They are listed even if they have no instance.</param>
     public static IReadOnlyList<ZoneView> Of(
         IEnumerable<RegistryInstance> instances,
-        IReadOnlyDictionary<string, string> zonesOut
+        IReadOnlyDictionary<string, MaintenanceRecord> zonesOut
     )
     {
         var counts = zonesOut.Keys.ToDictionary(static zone => zone, static _ => (Total: 0, Healthy: 0));
@@ -27,7 +28,7 @@ public sealed record ZoneView(string Name, int Total, int Healthy, string? Reaso
                     zone.Key,
                     zone.Value.Total,
                     zone.Value.Healthy,
-                    zonesOut.GetValueOrDefault(zone.Key)
+                    zonesOut.GetValueOrDefault(zone.Key)?.Reason
                 )),
         ];
     }

@@ -112,7 +112,15 @@ internal sealed class RegistryService(
     {
         var (service, id) = (Service(request.Service), Id(request.Id));
         var (revision, state, warning) = await Writer(context)
-            .SetDrainAsync(service, id, request.Enabled, request.Reason, request.DryRun, context.CancellationToken);
+            .SetDrainAsync(
+                service,
+                id,
+                request.Enabled,
+                request.Reason,
+                request.DryRun,
+                context.CancellationToken,
+                request.Author
+            );
         return new()
         {
             Changed = revision is not null,
@@ -134,6 +142,16 @@ internal sealed class RegistryService(
     )
     {
         var writer = Writer(context);
+        if (request.DryRun)
+        {
+            return new()
+            {
+                Warning = request is { Enabled: true, Instance: { } one }
+                    ? await writer.MaintenanceWarningAsync(Service(one.Service), Id(one.Id), context.CancellationToken)
+                    : "",
+            };
+        }
+
         var revision = request.TargetCase switch
         {
             SetMaintenanceRequest.TargetOneofCase.Instance => await writer.MaintainAsync(
@@ -161,6 +179,13 @@ internal sealed class RegistryService(
         return new() { Changed = revision is not null, Revision = revision ?? store.View().Revision };
     }
 
+    public override async Task<AcknowledgeLossResponse> AcknowledgeLoss(LostService request, ServerCallContext context)
+    {
+        await Writer(context)
+            .AcknowledgeAsync(new(Service(request.Service), request.Environment), context.CancellationToken);
+        return new();
+    }
+
     public override async Task<ConfigureServiceResponse> ConfigureService(
         ConfigureServiceRequest request,
         ServerCallContext context
@@ -178,7 +203,7 @@ internal sealed class RegistryService(
     )
     {
         var page = RegistryRequests.Page(request.Limit, request.After);
-        var (services, zones, next, revision) = await access
+        var found = await access
             .Reader(context.GetHttpContext())
             .ServicesAsync(
                 InstanceQuery.OfServices(request.Prefix, request.Tag).In(request.Environment, "environment"),
@@ -188,10 +213,18 @@ internal sealed class RegistryService(
             );
         return new()
         {
-            Services = { services.Select(RegistryMessages.Service) },
-            Revision = revision,
-            Next = next,
-            Zones = { zones.Select(RegistryMessages.Zone) },
+            Services = { found.Services.Select(RegistryMessages.Service) },
+            Revision = found.Revision,
+            Next = found.Next,
+            Zones = { found.Zones.Select(RegistryMessages.Zone) },
+            Lost =
+            {
+                found.Lost.Select(static one => new LostService
+                {
+                    Service = one.Service,
+                    Environment = one.Environment,
+                }),
+            },
         };
     }
 
