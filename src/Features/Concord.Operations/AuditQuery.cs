@@ -70,12 +70,18 @@ public static class AuditQuery
     private static bool IsRight(Permission permission) =>
         permission.Access.HasFlag(Access.Read) && permission.Range.IsSingle && permission.Range.Contains(RightBytes);
 
+    private static bool Same(string typed, string text) => typed.Equals(text, StringComparison.OrdinalIgnoreCase);
+
     private static bool Matches(AuditEvent audit, V1.ListAuditRequest filter) =>
         audit.TimeUnixMs >= filter.SinceUnixMs
         && (filter.UntilUnixMs == 0 || audit.TimeUnixMs < filter.UntilUnixMs)
-        && (filter.Actor.Length == 0 || filter.Actor == (audit.User.Length > 0 ? audit.User : audit.Author))
-        && (filter.Action.Length == 0 || filter.Action == audit.Action || filter.Action == audit.Action.Split('.')[0])
-        && audit.Target.Contains(filter.Target, StringComparison.Ordinal)
+        && (filter.Actor.Length == 0 || Same(filter.Actor, audit.User.Length > 0 ? audit.User : audit.Author))
+        && (
+            filter.Action.Length == 0
+            || Same(filter.Action, audit.Action)
+            || Same(filter.Action, audit.Action.Split('.')[0])
+        )
+        && audit.Target.Contains(filter.Target, StringComparison.OrdinalIgnoreCase)
         && Array.Exists(
             [audit.User, audit.Author, audit.Address, audit.Action, audit.Target, audit.Detail, audit.Reason],
             text => text.Contains(filter.Search, StringComparison.OrdinalIgnoreCase)

@@ -18,13 +18,43 @@ internal sealed class FlagsService(ConfigAccess access, RolloutAccess rollouts, 
 {
     public override async Task<ListFlagsResponse> ListFlags(ListFlagsRequest request, ServerCallContext context)
     {
-        var flags = await ReadAsync(request.Id, context);
+        var path = Path(request.Id);
+        var drafted = request.WithDraft
+            ? await access
+                .Reader(context.GetHttpContext())
+                .GetDraftedAsync(path, FlagSet.KeyOf(path), context.CancellationToken)
+            : null;
+        var published = await PublishedAsync();
+        var flags = drafted is null ? published : FlagSet.Of(drafted);
         return new()
         {
-            Flags = { flags.All.Select(Info) },
+            Flags = { flags.All.Select(Compared) },
             Ignored = { flags.Ignored },
-            Release = flags.Release,
+            Release = published.Release,
         };
+
+        async Task<FlagSet> PublishedAsync()
+        {
+            try
+            {
+                return await ReadAsync(request.Id, context);
+            }
+            catch (ConfigException e) when (drafted is not null && e.Error.Code == ConfigErrorCode.UnknownEnvironment)
+            {
+                return FlagSet.Empty;
+            }
+        }
+
+        FlagInfo Compared(Flag flag)
+        {
+            var info = Info(flag);
+            var version =
+                drafted is null ? info.Version
+                : published.Find(flag.Name) is { } old ? FlagSummary.Of(old).Version
+                : "";
+            (info.IsDrafted, info.Version) = (info.Version != version, version);
+            return info;
+        }
     }
 
     public override async Task<EvaluateFlagsResponse> EvaluateFlags(

@@ -67,6 +67,7 @@ internal static class RolloutMessages
         {
             Release = rollout.Release,
             StableRelease = rollout.StableRelease,
+            IsRequired = rollout.IsRequired,
             Plan = Spec(rollout.Plan),
             Configurations = { rollout.ConfigPaths().Select(Messages.Id) },
             Author = rollout.Author,

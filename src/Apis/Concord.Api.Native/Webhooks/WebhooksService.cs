@@ -62,6 +62,7 @@ public sealed class WebhooksService(ConfigAccess access) : Protocol.V1.Webhooks.
             },
             Pending = status.Pending,
             Failed = status.Failed,
+            Problem = status.Problem,
         };
 
     private static ListDeliveriesResponse.Types.Entry Message(WebhookDelivery delivery) =>

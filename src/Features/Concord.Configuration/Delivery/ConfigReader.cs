@@ -116,6 +116,24 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
     public ValueTask<ResolvedView> GetLocalAsync(ConfigQuery query, CancellationToken cancellation) =>
         GetSharedAsync(query, ResumePoint.Nothing, static view => view.Delivered, cancellation);
 
+    /// <summary>The view of a configuration with its draft, and masks. Null without a draft that may be read.</summary>
+    public Task<ResolvedView?> GetDraftedAsync(ConfigPath path, ViewKey key, CancellationToken cancellation) =>
+        store.ReadAsync(
+            state =>
+            {
+                var spelled = state.Spelled(path);
+                if (!state.Rights.MayReadDraft(spelled) || state.Draft(spelled) is not { } draft)
+                {
+                    return null;
+                }
+
+                var view = ResolvedView.Of(state.With([new(spelled, draft.Record.Document)]), key);
+                view.Access.Require(state.Rights);
+                return view;
+            },
+            cancellation
+        );
+
     /// <summary>One configuration as it is written: what is published, and its draft.</summary>
     /// <param name="release">The document after this release. 0 is the newest.</param>
     public Task<StoredConfiguration> GetDocumentAsync(ConfigPath path, long release, CancellationToken cancellation) =>

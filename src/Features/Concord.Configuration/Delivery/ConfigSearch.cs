@@ -58,8 +58,8 @@ internal sealed class ConfigSearch(string[] words, int most)
                 state.ValueRead?.Invoke(value);
                 var isFound =
                     elsewhere.Count > 0
-                        ? elsewhere.TrueForAll(word => KeySearch.Matches(setting.Key, word) || Holds(value, word))
-                        : Array.Exists(words, word => KeySearch.Matches(setting.Key, word) || Holds(value, word));
+                        ? elsewhere.TrueForAll(word => KeySearch.Matches(setting.Key, value, word))
+                        : Array.Exists(words, word => KeySearch.Matches(setting.Key, value, word));
                 if (!isFound)
                 {
                     continue;

@@ -68,6 +68,14 @@ public static class Messages
             Authors = { change.Drafted?.Authors ?? [] },
             Review = change.Drafted?.Review ?? 0,
             ReviewState = change.Drafted?.ReviewState ?? "",
+            Flag = change.Flag is { } flag
+                ? new()
+                {
+                    Name = flag.Name,
+                    Before = flag.Before,
+                    After = flag.After,
+                }
+                : null,
             ByElement = change.ByElement is { } list ? new() { Changes = { list.Changes.Select(Change) } } : null,
         };
 

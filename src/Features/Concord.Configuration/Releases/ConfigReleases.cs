@@ -160,10 +160,8 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 };
             }
 
-            var planned = ReleasePlan.Of(context, later is null ? context.Impact : ChangeImpact.None) with
-            {
-                Preview = isPreviewed ? ReleasePreview.Of(context) : null,
-            };
+            var planned = ReleasePlan.Of(context, later is null ? context.Impact : ChangeImpact.None);
+            planned = isPreviewed ? planned.WithPreview(context) : planned;
             var rights = ConfigRights.ToPublish(context.Change.Paths);
             var update = new Update<ReleasePlan>(planned, context.NeedsCensus ? null : transaction, rights)
             {

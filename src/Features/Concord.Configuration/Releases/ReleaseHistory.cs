@@ -1,5 +1,6 @@
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Drafts;
+using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
@@ -116,7 +117,9 @@ public sealed class ReleaseHistory(ConfigStore store)
         // A stored release may have far more differences than this member's memory allows.
         // A character counts as one byte, because a growing list gets only half of the budget of a response.
         var all = comparable.SelectMany(item => Changes(state, record, item));
-        var changes = store.Retain(all, static change => change.Characters).ToList();
+        var changes = FlagWords.AddTo([.. store.Retain(all, static change => change.Characters)], state.Rights, () =>
+            state.Around(number)
+        );
 
         // From here on, the transport charges the response instead.
         store.Context?.Retain(0);
@@ -181,7 +184,13 @@ public sealed class ReleaseHistory(ConfigStore store)
 
                 var count = changes.Count;
                 var keys = KeyDiff.Of(path, before, after).Select(SecretDiffs.Masked);
-                changes.AddRange(from == 0 && to == 0 ? holds.Describe(path, keys) : keys);
+                changes.AddRange(
+                    from == 0 && to == 0
+                        ? FlagWords.AddTo([.. holds.Describe(path, keys)], state.Rights, () =>
+                            (state, state.With([new(path, after)]))
+                        )
+                        : keys
+                );
                 characters += changes.Skip(count).Sum(static change => change.Characters);
 
                 if (changes.Count == count)

@@ -1,3 +1,4 @@
+using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Model;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
@@ -33,6 +34,14 @@ public sealed record ReleasePlan(
 {
     /// <summary>Null unless the request has asked for it.</summary>
     public ReleasePreview? Preview { get; init; }
+
+    /// <summary>Adds what people read before they decide: the effective changes, and flags in words.</summary>
+    internal ReleasePlan WithPreview(ChangeContext context) =>
+        this with
+        {
+            Preview = ReleasePreview.Of(context),
+            Changes = FlagWords.AddTo(Changes, context.Before.Rights, () => (context.Baseline, context.After)),
+        };
 
     public static ReleasePlan Of(ChangeContext context) => Of(context, context.Impact);
 

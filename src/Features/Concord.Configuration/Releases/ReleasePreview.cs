@@ -1,3 +1,4 @@
+using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Resolution;
@@ -39,7 +40,7 @@ public sealed record ReleasePreview(
             {
                 isRestricted = true;
             }
-            else if (change.Changes.Count > 0 && !TryAdd(view, [.. change.Changes.Select(SecretDiffs.Masked)]))
+            else if (change.Changes.Count > 0 && !TryAdd(view, Shown(change)))
             {
                 isTruncated = true;
                 break;
@@ -52,6 +53,14 @@ public sealed record ReleasePreview(
             isRestricted,
             context.Census?.Silent ?? []
         );
+
+        List<KeyDifference> Shown(ViewEffect effect) =>
+            FlagWords.AddTo(
+                [.. effect.Changes.Select(SecretDiffs.Masked)],
+                context.Before.Rights,
+                () => (context.Baseline, context.After),
+                effect.Key
+            );
 
         bool TryAdd(PreviewedView view, List<KeyDifference> changes)
         {

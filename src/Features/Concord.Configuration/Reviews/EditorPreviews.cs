@@ -68,7 +68,7 @@ public sealed class EditorPreviews(ConfigStore store, TimeProvider time, ConfigR
         var context = view.Check.Context;
         releases.Pipeline.Validate(context);
         new HeldChangesPolicy().Apply(context);
-        return new(ReleasePlan.Of(context) with { Preview = ReleasePreview.Of(context) }, 0)
+        return new(ReleasePlan.Of(context).WithPreview(context), 0)
         {
             Notes = [.. context.Warnings, "You may not publish this change, but you can request a review of it."],
         };

@@ -155,10 +155,9 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
         var summary = Summary();
         var change = summary.Requirements is null
             ? null
-            : ReleasePlan.Of(Check.Context) with
+            : ReleasePlan.Of(Check.Context).WithPreview(Check.Context) with
             {
                 Mark = Check.Fingerprint,
-                Preview = ReleasePreview.Of(Check.Context),
             };
         var timeline = record.Timeline.Select(one => new TimelineEntry(
             one.Step,

@@ -69,6 +69,22 @@ public sealed class ConfigRights
             && _rights.Allows(access, range)
         );
 
+    /// <summary>As <see cref="Has"/>, but editing or publishing a part is enough. For pages that offer buttons.</summary>
+    /// <param name="environment">Null for any environment.</param>
+    public bool HasSome(ConfigurationRight right, string application, string? environment)
+    {
+        var (heads, drafts) = environment is null
+            ? (ConfigKeys.Heads(application), ConfigKeys.Drafts(application))
+            : (ConfigKeys.Heads(application, environment), ConfigKeys.Drafts(application, environment));
+        return Has(right, application, environment ?? NamePattern.Any)
+            || (right == ConfigurationRight.Edit && AllowsSome(Access.Write, drafts))
+            || (right == ConfigurationRight.Publish && AllowsSome(Access.Write, heads));
+    }
+
+    public bool MayEditAnything() =>
+        _rights.AllowsSome(Access.Write, KeyRange.Prefix(Encoding.UTF8.GetBytes(ConfigurationRight.Drafts)))
+        || Grants.Any(static one => one.Right.Keys.Contains((ConfigurationRight.Drafts, true)));
+
     public void Require(ConfigurationRight right, string application, string environment)
     {
         if (!Has(right, application, environment))

@@ -46,6 +46,9 @@ public sealed record UndoOutcome(ReleaseOutcome Release, long RollbackTo, Policy
 /// <summary>Rolls back and reverts. Every API and the console use it, so undo has one meaning.</summary>
 public sealed class ConfigUndo(ConfigReleases releases)
 {
+    private const string DraftInstead =
+        "Add --draft, and then request a review of the draft with 'concord review request APP/ENV -m TEXT'.";
+
     public async Task<UndoOutcome> ApplyAsync(UndoOrder order, ReleaseRequest request, CancellationToken cancellation)
     {
         Check(order, request.Confirmed);
@@ -54,6 +57,29 @@ public sealed class ConfigUndo(ConfigReleases releases)
             return await DraftAsync(order, request, cancellation);
         }
 
+        try
+        {
+            return await ReleaseAsync(order, request, cancellation);
+        }
+        catch (ConfigException denied) when (denied.Error.Code == ConfigErrorCode.PermissionDenied)
+        {
+            if (await TryPreviewAsync(order, request, cancellation) is not { Requirements.MayPublish: false } preview)
+            {
+                throw;
+            }
+
+            return request is { DryRun: true, WithPreview: true } || order.AsDrafts
+                ? preview
+                : throw new ConfigException(denied.Error with { Remedy = DraftInstead }, denied);
+        }
+    }
+
+    private async Task<UndoOutcome> ReleaseAsync(
+        UndoOrder order,
+        ReleaseRequest request,
+        CancellationToken cancellation
+    )
+    {
         var summary = new Summary();
         var outcome = await releases
             .With(summary)
@@ -64,6 +90,24 @@ public sealed class ConfigUndo(ConfigReleases releases)
                 cancellation
             );
         return summary.Of(outcome);
+    }
+
+    /// <summary>What an editor could draft for a review. Null if the caller may not edit it either.</summary>
+    private async Task<UndoOutcome?> TryPreviewAsync(
+        UndoOrder order,
+        ReleaseRequest request,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            return await DraftAsync(order, request with { DryRun = true }, cancellation);
+        }
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.PermissionDenied || !request.WithPreview)
+        {
+            // The caller gets the first refusal.
+            return null;
+        }
     }
 
     private static void Check(UndoOrder order, Confirmations confirmed)
@@ -129,7 +173,7 @@ public sealed class ConfigUndo(ConfigReleases releases)
     {
         var store = releases.Store;
         var census = await releases.Pipeline.TakeCensusAsync(store);
-        return (await store.UpdateAsync(DraftBatch.Options(isDryRun: false), Attempt, cancellation)).Result;
+        return (await store.UpdateAsync(DraftBatch.Options(request.DryRun), Attempt, cancellation)).Result;
 
         Update<UndoOutcome> Attempt(ConfigState state)
         {
@@ -175,7 +219,13 @@ public sealed class ConfigUndo(ConfigReleases releases)
             new RestorePolicy().Apply(context);
 
             summary.Apply(context);
-            var outcome = summary.Of(new(ReleasePlan.Of(context), 0) { Notes = context.Warnings });
+            var plan = ReleasePlan.Of(context);
+            var outcome = summary.Of(
+                new(request is { DryRun: true, WithPreview: true } ? plan.WithPreview(context) : plan, 0)
+                {
+                    Notes = context.Warnings,
+                }
+            );
             return batch.ToUpdate(
                 outcome,
                 "draft.edit",

@@ -9,7 +9,8 @@ using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Webhooks;
 
-public sealed record WebhookStatus(Webhook Webhook, long Pending, long Failed);
+/// <param name="Problem">The result of a delivery that is being retried; otherwise empty.</param>
+public sealed record WebhookStatus(Webhook Webhook, long Pending, long Failed, string Problem);
 
 /// <summary>Manages webhooks. They report on all applications, so the endpoints admit only root.</summary>
 public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
@@ -148,7 +149,13 @@ public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
                 Url = Webhook.OriginOf(webhook.Url),
             },
             Count(WebhookDelivery.Pending),
-            Count(WebhookDelivery.Failed)
+            Count(WebhookDelivery.Failed),
+            // Pending deliveries are in the order in which they are due, so the last one is a retry if any is.
+            state.Newest(Outbox.In(webhook.Name, WebhookDelivery.Pending), 1)
+                is [var last]
+            && Outbox.Decode(last) is { NextAttempt: not null } retried
+                ? retried.Result
+                : ""
         );
 
         long Count(string of) =>

@@ -14,6 +14,16 @@ public static class KeySearch
             && WithColons(key).Contains(WithColons(word.ToString()), StringComparison.OrdinalIgnoreCase)
         );
 
+    /// <summary>True if the key or the value has the word, or if the word is <c>KEY=VALUE</c> and each has its side.</summary>
+    public static bool Matches(string key, string value, string word) =>
+        Matches(key, word)
+        || value.Contains(word, StringComparison.OrdinalIgnoreCase)
+        || (
+            word.IndexOf('=', StringComparison.Ordinal) is > 0 and var at
+            && Matches(key, word.AsSpan(0, at))
+            && value.AsSpan().Contains(word.AsSpan(at + 1), StringComparison.OrdinalIgnoreCase)
+        );
+
     private static string WithColons(string text) =>
         text.Replace(":[", ":", StringComparison.Ordinal)
             .Replace("__", ":", StringComparison.Ordinal)

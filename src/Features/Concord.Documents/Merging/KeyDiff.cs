@@ -37,6 +37,9 @@ public sealed record KeyDifference(ConfigPath Path, string Key, KeyChangeKind Ki
     /// <summary>Only in the diff of a draft.</summary>
     public DraftedBy? Drafted { get; init; }
 
+    /// <summary>What happens to the feature flag that the key belongs to. Only in answers for people.</summary>
+    public FlagDifference? Flag { get; init; }
+
     /// <summary>The characters that it adds to an answer, including the field names and the path.</summary>
     public long Characters =>
         100L
@@ -44,8 +47,12 @@ public sealed record KeyDifference(ConfigPath Path, string Key, KeyChangeKind Ki
         + Key.Length
         + (Old?.Length ?? 0)
         + (New?.Length ?? 0)
-        + (Drafted?.Authors.Sum(static one => one.Length) ?? 0);
+        + (Drafted?.Authors.Sum(static one => one.Length) ?? 0)
+        + (Flag is null ? 0 : Flag.Name.Length + Flag.Before.Length + Flag.After.Length);
 }
+
+/// <summary>In words. One side is empty if the flag does not exist there.</summary>
+public sealed record FlagDifference(string Name, string Before, string After);
 
 /// <param name="Review">The review that keeps the change out of other releases, or 0.</param>
 /// <param name="ReviewState">open, scheduled or rejected. Empty without a review.</param>
