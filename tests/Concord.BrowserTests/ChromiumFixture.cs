@@ -58,7 +58,8 @@ public sealed class ChromiumFixture : IAsyncLifetime
         int width = 1280,
         ColorScheme scheme = ColorScheme.Light,
         bool withCodeEditor = false,
-        string timeZone = "UTC"
+        string timeZone = "UTC",
+        bool losesServer = false
     )
     {
         Assert.SkipWhen(_browser is null, "There is no Chromium: install it, or set CONCORD_CHROMIUM to its path.");
@@ -75,9 +76,10 @@ public sealed class ChromiumFixture : IAsyncLifetime
         if (!withCodeEditor)
         {
             // Tests can fill the plain field, and it loads much faster.
-            await context.AddInitScriptAsync("localStorage.setItem('concord editor', 'plain')");
+            await context.AddInitScriptAsync("location.host && localStorage.setItem('concord editor', 'plain')");
         }
 
+        PageFaultsAttribute.Watch(context, losesServer);
         context.SetDefaultTimeout(PatienceMs);
         Assertions.SetDefaultExpectTimeout(PatienceMs);
         return await context.NewPageAsync();

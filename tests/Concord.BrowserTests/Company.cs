@@ -56,6 +56,7 @@ internal static class Company
         "keys/key?key=jobs/nightly/report",
         "keys/key?key=jobs/nightly/report&as=json",
         "cluster",
+        "checks",
         "access",
         "access/rights",
         "access/tokens",

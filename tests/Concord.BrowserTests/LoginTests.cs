@@ -88,6 +88,8 @@ public sealed partial class LoginTests : IAsyncLifetime
 
         await ConfirmAsync(page, code);
         await Expect(page.Locator("h1")).ToHaveTextAsync("The command line is signed in");
+        await page.ReloadAsync();
+        await Expect(page.Locator("h1")).ToHaveTextAsync("The command line is signed in");
         await AccessibilityTests.CheckAsync(page, "login-done");
         Assert.StartsWith("Signed in as oidc:maria", (await login).Out, StringComparison.Ordinal);
         await page.GotoAsync(link);

@@ -77,6 +77,7 @@ public static class ConsoleMap
         KeysPage.Map(pages);
         PairPage.Map(pages);
         MembersPage.Map(pages);
+        ChecksPage.Map(pages);
         SecretsPage.Map(pages);
         AccessPage.Map(pages);
         AuditPage.Map(pages);

@@ -231,6 +231,8 @@ internal sealed class ConsoleServer(
 
     public IAsyncEnumerable<bool> ChangesAsync(CancellationToken cancellation) => news.FollowAsync(cancellation);
 
+    public IVisitorRights RightsOf(string user) => VisitorRights.Of(store.View, user);
+
     public Openable OpenableBy(string user)
     {
         var auth = store.View.Auth;

@@ -1,6 +1,8 @@
 using System.Net;
 using AngleSharp.Html.Dom;
+using Concord.Client;
 using Concord.Tests.Cli;
+using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
 
 namespace Concord.Tests.WebConsole;
@@ -38,6 +40,16 @@ public sealed class ChangePageTests(RestServer server) : IClassFixture<RestServe
     public async Task A_review_has_one_main_button_which_takes_the_chosen_steps()
     {
         using var visitor = new Visitor(server.Url);
+        await server.ReleaseAsync("reviewed/prod", "properties", "a=0\n");
+        await using var client = new ConcordClient(TestClients.Options(server.Url));
+        var instance = client.Subscribe(
+            new("reviewed", "prod"),
+            new()
+            {
+                OnBehalfOf = new() { Id = "web-1", Host = "web-1" },
+            }
+        );
+        await instance.WaitForServerAsync(TestContext.Current.CancellationToken);
         await RunAsync("config put reviewed/prod a=1");
         await RunAsync("review request reviewed/prod -m m");
 
@@ -51,7 +63,7 @@ public sealed class ChangePageTests(RestServer server) : IClassFixture<RestServe
             ("canary-hosts", "web-1")
         );
 
-        Assert.Equal(["instance:web-1 running", "100%"], Texts(page, ".rollout-cards h3"));
+        Assert.Equal(["instance:web-1 running", "10%", "50%", "100%"], Texts(page, ".rollout-cards h3"));
     }
 
     private static IHtmlFormElement Form(IHtmlDocument page, string selector) =>

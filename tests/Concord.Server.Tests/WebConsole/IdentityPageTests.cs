@@ -44,7 +44,7 @@ public sealed class IdentityPageTests
 
         page = await root.OpenAsync("access?user=alice&may=approve&place=shop-cart/prod");
         Assert.NotNull(page.QuerySelector(".note.good"));
-        await root.SubmitAsync((await root.OpenAsync("access/role?name=r")).Form("access/role"), "Remove");
+        await root.SubmitAsync((await root.OpenAsync("access/role?name=r")).Form("access/role"), "Revoke");
         Assert.Null(
             (await root.OpenAsync("access?user=alice&may=approve&place=shop-cart")).QuerySelector(".note.good")
         );

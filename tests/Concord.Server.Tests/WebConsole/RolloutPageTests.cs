@@ -50,7 +50,7 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
         using var visitor = new Visitor(own.Url);
         await own.ReleaseAsync("shop/prod", "properties", "mode=old\n# <b>Seconds</b>\ndb.timeout=5\n");
         await using var client = new ConcordClient(TestClients.Options(own.Url));
-        foreach (var host in (string[])["10.0.0.7", "10.0.0.8"])
+        foreach (var host in (string[])["10.0.0.7", "10.0.0.8", "web-9"])
         {
             var one = client.Subscribe(
                 new("shop", "prod"),

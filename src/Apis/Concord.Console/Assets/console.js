@@ -88,6 +88,15 @@
     }
   }
 
+  // A refused filter gets a page with only the reason. The results of the former filter must not pass for its own.
+  function showRefusal(fresh, isAccepted) {
+    const problem = isAccepted ? null : fresh.querySelector(".problem");
+    if (problem) document.getElementById("results")?.replaceChildren(...[...problem.querySelectorAll("p")].map((line, at) => {
+      if (at === 0) Object.assign(line, { className: "note bad", role: "alert" });
+      return document.adoptNode(line);
+    }));
+  }
+
   async function refresh(url = location.href) {
     fetching?.abort();
     clearTimeout(retrying);
@@ -103,6 +112,7 @@
       // reader has to know that.
       if (answer.redirected || answer.status === 403 || answer.status === 404) return wasFresh && tell("This page is not kept up to date any more. ", true);
       const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");
+      showRefusal(fresh, answer.ok);
       const focused = document.activeElement;
       each("[data-live]", part => {
         const next = fresh.getElementById(part.id);
@@ -112,10 +122,11 @@
       if (focused !== document.activeElement) focused?.focus({ preventScroll: true });
       showTimes();
       wasFresh = true;
+      document.getElementById("stale")?.remove();
     } catch (error) {
       if (error.name === "AbortError") return;
       // The change was announced once. Without another try the old state would stay here until the next change.
-      console.info("The page is not up to date:", error.message);
+      if (!document.getElementById("lost")) tell("This page could not be updated, so what you see may be old. ", false, "stale");
       retrying = setTimeout(() => refresh(url), retryMs);
     } finally {
       clearTimeout(patience);
@@ -134,7 +145,8 @@
     if (!field.matches("[data-filter]")) return;
     clearTimeout(typing);
     typing = setTimeout(() => {
-      const url = new URL(field.form.action);
+      // A field named "action" hides the form's property of that name.
+      const url = new URL(field.form.getAttribute("action"), document.baseURI);
       url.search = new URLSearchParams([...new FormData(field.form)].filter(([, value]) => value !== ""));
       history.replaceState(history.state, "", url);
       refresh(url);
@@ -218,8 +230,11 @@
     hasMissed = false;
   }
 
-  window.addEventListener("unhandledrejection", () => {
-    if (!isLeaving) return;
+  const tellFault = message => tell(`A script of this page has failed: ${message} `, true, "fault");
+  window.addEventListener("error", event => tellFault(event.message));
+  document.addEventListener("concord:failed", event => tell(event.detail, false, "fault"));
+  window.addEventListener("unhandledrejection", event => {
+    if (!isLeaving) return tellFault(event.reason?.message ?? event.reason);
     isLeaving = false;
     isStranded = true;
     tell("The server does not answer. The page opens as soon as it does. ");
@@ -241,9 +256,10 @@
     else tell("This server does not answer. What you see may be old. ");
   }
 
-  function tell(text, canReload = false) {
-    if (document.getElementById("lost")) return;
-    const note = Object.assign(document.createElement("p"), { id: "lost", className: "note wait" });
+  function tell(text, canReload = false, id = "lost") {
+    if (document.getElementById(id)) return;
+    if (id === "lost") document.getElementById("stale")?.remove();
+    const note = Object.assign(document.createElement("p"), { id, className: "note wait" });
     note.setAttribute("role", "status");
     note.append(text);
     if (canReload) {

@@ -19,7 +19,7 @@
   document.addEventListener("input", event => {
     const form = event.target.form;
     // Browsers write this storage to disk, so it must not hold a secret.
-    if (form?.elements.secret?.checked || form?.elements["secret-keys"]?.value) sessionStorage.removeItem(keptAs(form));
+    if (form?.elements.secret?.checked || ["secret-keys", "was-secret", "has-masks"].some(name => form?.elements[name]?.value)) sessionStorage.removeItem(keptAs(form));
     else if (form?.matches("[data-keep]"))
       sessionStorage.setItem(keptAs(form), JSON.stringify({ id: Math.random(), typed: valuesOf(typedFields(form)), base: valuesOf(baseFields(form)) }));
   });
@@ -70,6 +70,14 @@
     if (event.key !== "Enter" || event.shiftKey || event.isComposing || !field.matches("[data-short]") || field.value.includes("\n")) return;
     event.preventDefault();
     field.form.requestSubmit();
+  });
+
+  // --- Enter in a field that belongs to one button presses that button, not the form's first. ------------------------
+  document.addEventListener("keydown", event => {
+    const field = event.target;
+    if (event.key !== "Enter" || event.isComposing || !field.matches("[data-enter]")) return;
+    event.preventDefault();
+    field.form.requestSubmit(field.form.querySelector(`button[value=${field.dataset.enter}]`));
   });
 
   const button = (text, act, look = "") => {
@@ -126,12 +134,15 @@
       try {
         const answer = await fetch(new URL(field.dataset.check, document.baseURI), { method: "POST", body, signal: asked.signal });
         const place = document.getElementById("checked");
-        if (!answer.ok || !place) return;
+        if (!answer.ok) throw new Error(`status ${answer.status}`);
+        if (!place) return;
         const found = new DOMParser().parseFromString(await answer.text(), "text/html").body;
         if (found.innerHTML !== place.innerHTML) place.replaceChildren(...document.adoptNode(found).childNodes);
         field.dataset.line = place.querySelector("[data-at]")?.dataset.at ?? 0;
       } catch (error) {
-        if (error.name !== "AbortError") console.info("The text was not checked:", error.message);
+        if (error.name === "AbortError") return;
+        const note = Object.assign(document.createElement("p"), { className: "note wait", textContent: `The text could not be checked (${error.message}). Saving checks it again.` });
+        document.getElementById("checked")?.replaceChildren(note);
       }
     }, 500);
   });
@@ -183,7 +194,8 @@
     event.preventDefault();
     const body = new URLSearchParams(new FormData(event.target));
     body.set("theme", chosen.value);
-    fetch(event.target.action, { method: "POST", body, redirect: "manual" }).catch(error => console.info("The colours are not remembered:", error.message));
+    fetch(event.target.action, { method: "POST", body, redirect: "manual" })
+      .catch(() => document.dispatchEvent(new CustomEvent("concord:failed", { detail: "The server does not answer, so these colours are only for this page." })));
     document.documentElement.dataset.theme = chosen.value;
     each("[name=theme]", one => one.setAttribute("aria-pressed", String(one === chosen)));
   }, true);

@@ -117,4 +117,7 @@ public interface IConsoleServer
 
     /// <summary>The pages on which a user would see something, while access control is on.</summary>
     Openable OpenableBy(string user);
+
+    /// <summary>While access control is off, they allow everything.</summary>
+    IVisitorRights RightsOf(string user);
 }

@@ -64,10 +64,7 @@ public sealed record PageProblem(ProblemKind Kind, string Message, string Remedy
         };
 
     /// <summary>A sentence to follow the remedy: who can grant the missing right. Empty for other problems.</summary>
-    internal string Grantors(Visit visit) =>
-        Kind == ProblemKind.NotAllowed && visit.Server.Administrators() is { Count: > 0 } people
-            ? $" {(people.Count == 1 ? "This user" : "These users")} can grant it: {string.Join(", ", people.Take(5))}."
-            : "";
+    internal string Grantors(Visit visit) => Kind == ProblemKind.NotAllowed ? visit.Grantors : "";
 
     public static PageProblem Of(RpcException error)
     {
@@ -104,6 +101,7 @@ public sealed record PageProblem(ProblemKind Kind, string Message, string Remedy
         message.Split("etcdserver: ", 2) switch
         {
             ["", "permission denied"] => "None of your roles has a permission for these keys.",
+            ["", "invalid auth management"] => "While access control is on, the user root and its role root must stay.",
             ["", var rest] => $"The server answers: {rest}.",
             _ => message,
         };

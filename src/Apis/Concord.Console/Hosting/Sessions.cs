@@ -1,4 +1,5 @@
 using Concord.WebConsole.Identity;
+using Concord.WebConsole.Pages.Documents;
 using Concord.WebConsole.Pages.SignIn;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
@@ -110,7 +111,9 @@ internal static class Sessions
         if (HttpMethods.IsPost(request.Method))
         {
             return visit.ShowAsync<SignInPage>(
-                new SignInModel("", null, Fields(visit)) { KeptPlace = visit.Here },
+                SecretFields.AreInForm(visit)
+                    ? new SignInModel(Origin(visit), $"Your session has ended. {KeptForm.SecretNotKept}", [])
+                    : new SignInModel("", null, Fields(visit)) { KeptPlace = visit.Here },
                 StatusCodes.Status401Unauthorized
             );
         }
@@ -134,19 +137,13 @@ internal static class Sessions
                 },
                 StatusCodes.Status409Conflict
             )
-            : visit.ShowAsync<KeptFormPage>(
-                new KeptForm(visit.Here, Fields(visit), Origin(visit)),
-                StatusCodes.Status409Conflict
-            );
+            : visit.ShowAsync<KeptFormPage>(KeptFormOf(visit), StatusCodes.Status409Conflict);
 
     /// <summary>The form could not be carried out. Its writer can send it again, or copy what is in it.</summary>
     public static Task GiveBackAsync(Visit visit, PageProblem problem) =>
         visit.Place.Text == SignInPlace
             ? visit.ShowAsync<SignInPage>(Sent(visit) with { Problem = problem.Message }, problem.Status)
-            : visit.ShowAsync<KeptFormPage>(
-                new KeptForm(visit.Here, Fields(visit), Origin(visit), problem),
-                problem.Status
-            );
+            : visit.ShowAsync<KeptFormPage>(KeptFormOf(visit) with { Problem = problem }, problem.Status);
 
     private static async Task SignInAsync(Visit visit)
     {
@@ -228,20 +225,16 @@ internal static class Sessions
         return root < 0 ? "" : Places.Within(page[(root + Places.Root.Length + 1)..]);
     }
 
-    /// <summary>The fields to give back. Passwords never appear in a page.</summary>
+    private static KeptForm KeptFormOf(Visit visit) =>
+        SecretFields.AreInForm(visit)
+            ? new(visit.Here, [], Origin(visit)) { HadSecret = true }
+            : new(visit.Here, Fields(visit), Origin(visit));
+
+    /// <summary>The fields to give back.</summary>
     private static List<KeyValuePair<string, string>> Fields(Visit visit) =>
         [
             .. visit
-                .Http.Request.Form.Where(static field =>
-                    field.Key
-                        is not (
-                            Visit.TokenField
-                            or LoginPage.CodeField
-                            or "password"
-                            or "new-password"
-                            or "repeated-password"
-                        )
-                )
+                .Http.Request.Form.Where(static field => field.Key is not (Visit.TokenField or LoginPage.CodeField))
                 .SelectMany(static field => field.Value.Select(value => KeyValuePair.Create(field.Key, value ?? ""))),
         ];
 

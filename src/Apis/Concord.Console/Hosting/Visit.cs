@@ -132,6 +132,14 @@ public sealed class Visit
     public bool SeesEverything =>
         !Visitor.IsAccessChecked || (Visitor.User is { } user && Server.Administrators().Contains(user));
 
+    internal IVisitorRights Rights => field ??= Server.RightsOf(Visitor.User ?? "");
+
+    /// <summary>A sentence that begins with a space: who can grant a missing right. Empty if nobody can.</summary>
+    internal string Grantors =>
+        Server.Administrators() is { Count: > 0 } people
+            ? $" {(people.Count == 1 ? "This user" : "These users")} can grant it: {string.Join(", ", people.Take(5))}."
+            : "";
+
     /// <summary>Decides what the navigation offers. Each page still has the API check the rights.</summary>
     internal Openable Openable =>
         _openable ??= Visitor.IsAccessChecked ? Server.OpenableBy(Visitor.User ?? "") : Openable.All;

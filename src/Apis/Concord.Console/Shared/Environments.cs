@@ -47,6 +47,9 @@ internal static class Environments
             _ => environment,
         };
 
+    /// <summary>The one that matters most among those of a change, or empty.</summary>
+    public static string Gravest(IEnumerable<string> environments) => environments.MaxBy(Stage) ?? "";
+
     /// <summary>The usual names, also as a part: <c>prod-eu</c> and <c>eu-prod</c>, not <c>pre-prod</c>.</summary>
     public static bool IsProduction(string environment) =>
         environment

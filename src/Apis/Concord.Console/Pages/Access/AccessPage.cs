@@ -60,6 +60,11 @@ internal static class AccessPage
         }
 
         var user = visit.Form("user-name").Trim();
+        if (user.Split(':') is [("token" or "jwt" or "oidc") and var prefix, _, ..])
+        {
+            throw AccessForms.Invalid($"Names that begin with '{prefix}:' are for users that the server adds itself.");
+        }
+
         await auth.UserAddAsync(
             new() { Name = user, Password = visit.Form("new-password") },
             cancellationToken: visit.Aborted

@@ -49,6 +49,13 @@ internal static class Right
             : right.FollowsFromKeys && !NamePattern.IsPattern(place) && Covers(permission, key, writes);
     }
 
+    public static bool IsPartOf(Permission permission, RoleRight right) =>
+        GrantOf(permission) is { } grant
+            ? (grant.Right.Name, grant.Target) == (right.Right, right.Target)
+            : permission.RangeEnd.Equals(Keys.KeyLevel.After(permission.Key))
+                && ConfigurationRight.Find(right.Right) is { FollowsFromKeys: true } known
+                && known.Keys.Any(keys => permission.Key.ToStringUtf8() == $"{keys.Begin}{right.Target}/");
+
     private static ConfigurationGrant? GrantOf(Permission permission) =>
         permission is { PermType: Permission.Types.Type.Readwrite, RangeEnd.IsEmpty: true }
             ? ConfigurationGrant.FromKey(permission.Key.ToStringUtf8())

@@ -7,7 +7,10 @@ using Google.Protobuf;
 
 namespace Concord.WebConsole.Pages.Access;
 
-/// <summary>The permissions of one role.</summary>
+/// <param name="Permissions">Those that are no part of one of the rights.</param>
+public sealed record RoleModel(string Name, IReadOnlyList<RoleRight> Rights, IReadOnlyList<Permission> Permissions);
+
+/// <summary>The rights and permissions of one role.</summary>
 internal static class RolePage
 {
     private const string Place = "access/role";
@@ -65,7 +68,14 @@ internal static class RolePage
             RangeEnd = isPrefix ? KeyLevel.After(ByteString.CopyFromUtf8(key)) : ByteString.Empty,
         };
 
-    private static async Task ShowAsync(Visit visit) => await visit.ShowFormAsync<RoleView>(await ReadAsync(visit));
+    /// <summary>A right may consist of several permissions, and is revoked as a whole.</summary>
+    private static async Task ShowAsync(Visit visit)
+    {
+        var role = await ReadAsync(visit);
+        var rights = (await RightsPage.ListAsync(visit)).Where(one => one.Role == role.Name).ToList();
+        var others = role.Permissions.Where(permission => !rights.Exists(one => Right.IsPartOf(permission, one)));
+        await visit.ShowFormAsync<RoleView>(new RoleModel(role.Name, rights, [.. others]));
+    }
 
     private static async Task ChangeAsync(Visit visit)
     {
@@ -83,6 +93,9 @@ internal static class RolePage
                 );
                 break;
             case "revoke":
+                await visit.Identities().RevokeRightAsync(RightsPage.Sent(visit), cancellationToken: visit.Aborted);
+                break;
+            case "remove":
                 var revoked = role.Permissions.FirstOrDefault(one => IdOf(one) == visit.Form("permission"))
                     ?? throw AccessForms.Invalid("This permission was changed or removed meanwhile.");
                 await auth.RoleRevokePermissionAsync(

@@ -136,9 +136,15 @@ internal static class ComparisonPage
         await visit.GoTo(visit.Here);
     }
 
+    /// <summary>For the API, a key with '*' is a pattern, unless a backslash comes before it.</summary>
+    private static string Literal(string key) =>
+        key.Contains('*', StringComparison.Ordinal)
+            ? string.Concat(key.Select(static one => one is '*' or '?' or '\\' ? $"\\{one}" : $"{one}"))
+            : key;
+
     /// <summary>For the API, no key means all keys.</summary>
     private static IEnumerable<string> Selected(Visit visit) =>
         visit.Http.Request.Form["key"] is { Count: > 0 } keys
-            ? keys.OfType<string>()
+            ? keys.OfType<string>().Select(Literal)
             : throw new RpcException(new(StatusCode.InvalidArgument, "Select at least one row."));
 }

@@ -12,9 +12,10 @@ namespace Concord.WebConsole.Pages.Configurations;
 /// <summary>Takes one row of the diff out of a draft.</summary>
 internal static partial class ChangeRevert
 {
-    /// <summary>The key to revert. If elements were added, removed or moved, that is their whole list.</summary>
+    /// <summary>The key to revert: a whole flag, or a whole list if elements were added, removed or moved.</summary>
     public static string KeyOf(KeyChange change) =>
-        change is { Kind: KeyChange.Types.Kind.Changed, ByElement: null } ? change.Key : UnitOf(change.Key);
+        change.Flag?.Name
+        ?? (change is { Kind: KeyChange.Types.Kind.Changed, ByElement: null } ? change.Key : UnitOf(change.Key));
 
     /// <summary>The list that a key is in; otherwise the key itself.</summary>
     public static string UnitOf(string key) => Index().Split(key, 2)[0];

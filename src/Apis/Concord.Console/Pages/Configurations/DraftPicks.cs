@@ -23,7 +23,10 @@ public sealed record DraftPicks(IReadOnlyList<KeyChange> Drafted, IReadOnlyList<
     public bool IsOffered =>
         Drafted.Count <= OfferedMax
         && ChangeTable.RowsOf(Drafted).Count() <= OfferedMax
-        && (Drafted.Count > 1 || Drafted.Any(static one => one.ReviewState is "scheduled" or "rejected"));
+        && (
+            Drafted.DistinctBy(Name).Count() > 1
+            || Drafted.Any(static one => one.ReviewState is "scheduled" or "rejected")
+        );
 
     /// <summary>
     /// Null if the environment is published as a whole. That includes changes of comments, which have no box. Keys of
@@ -70,8 +73,9 @@ public sealed record DraftPicks(IReadOnlyList<KeyChange> Drafted, IReadOnlyList<
     public static bool HaveChanged(Visit visit) => IsSent(visit) && Fingerprint(Sent(visit)) != visit.Form(ShownField);
 
     /// <summary>A hash, because browsers change the line breaks in a field, and keys may be long.</summary>
+    /// <remarks>The keys of a flag that is shown in words share their box.</remarks>
     public static string Name(KeyChange change) =>
-        Fingerprint([$"{change.Id.Name}@{Link.Selector(change.Id)} {change.Key}"]);
+        Fingerprint([$"{change.Id.Name}@{Link.Selector(change.Id)} {change.Flag?.Name ?? change.Key}"]);
 
     public static string Fingerprint(IEnumerable<string> names) =>
         Convert.ToHexStringLower(
@@ -88,6 +92,9 @@ public sealed record DraftPicks(IReadOnlyList<KeyChange> Drafted, IReadOnlyList<
             var origin = known[(change.Id, change.Key)].FirstOrDefault(new KeyChange());
             change.Authors.Add(origin.Authors);
             (change.Review, change.ReviewState) = (origin.Review, origin.ReviewState);
+
+            // The boxes must have the names that the diff gives them when the form is sent.
+            change.Flag = origin.Flag is null ? null : change.Flag ?? origin.Flag;
         }
 
         var byKey = planned.ToLookup(static one => (one.Id, one.Key));

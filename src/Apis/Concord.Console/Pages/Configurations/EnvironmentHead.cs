@@ -30,6 +30,11 @@ public sealed record EnvironmentHead(
     /// <summary>The active rollouts and the open reviews that reach it.</summary>
     public Activity Activity { get; init; } = new();
 
+    public bool MayEdit { get; init; }
+
+    /// <summary>What the visitor lacks unless <see cref="MayEdit"/>.</summary>
+    public string EditRight => $"the right edit on {Application}/{Environment}";
+
     public int Connected => Instances.Total - Instances.Lost - Instances.Refused;
 
     public string Place => Link.Environment(Application, Environment);
@@ -80,6 +85,7 @@ public sealed record EnvironmentHead(
                     ).Entries;
             return new(application, environment, found, connected.Counts, connected.Silent, others)
             {
+                MayEdit = visit.Rights.May(ConfigurationRight.Edit, application, environment),
                 HasMore = hasMore,
                 Activity = activity,
                 Release = await NewestAsync(visit, application, environment),
@@ -91,6 +97,7 @@ public sealed record EnvironmentHead(
             // An environment without documents of its own: its instances get the defaults.
             return new(application, environment, [], connected.Counts, connected.Silent, others)
             {
+                MayEdit = visit.Rights.May(ConfigurationRight.Edit, application, environment),
                 HasMore = hasMore,
                 Activity = activity,
             };

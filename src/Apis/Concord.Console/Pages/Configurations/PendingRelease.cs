@@ -24,6 +24,9 @@ public sealed record PendingRelease(
     /// <summary>Null if the visitor can neither publish this nor request a review.</summary>
     public PolicyRequirements? Requirements { get; init; }
 
+    /// <summary>The environment's newest rollout, if it was aborted and these changes have some of its keys.</summary>
+    public RolloutStatus? Aborted { get; init; }
+
     public bool ReachesProduction =>
         Plan?.Reaches.Any(static one => Environments.IsProduction(one.Environment)) is true;
 
@@ -43,13 +46,18 @@ public sealed record PendingRelease(
         {
             // The page shows the changes of this plan, and the form publishes this plan.
             var plan = await visit.Configs.PublishAsync(request, cancellationToken: visit.Aborted);
-            return new(targets, plan.Changes, plan.TextOnly) { Plan = plan, Requirements = requirements };
+            return new(targets, plan.Changes, plan.TextOnly)
+            {
+                Plan = plan,
+                Requirements = requirements,
+                Aborted = await AbortedAsync(visit, targets, plan),
+            };
         }
         catch (RpcException e)
             when (PageProblem.Of(e) is { Kind: ProblemKind.Refused or ProblemKind.NotAllowed } problem)
         {
             var diff = await visit.Configs.DiffAsync(new() { Targets = { targets } }, cancellationToken: visit.Aborted);
-            return requirements is { MayPublish: false }
+            return requirements is { MayPublish: false } && problem.Kind == ProblemKind.NotAllowed
                 ? new(targets, diff.Changes, diff.TextOnly) { Requirements = requirements }
                 : new(targets, diff.Changes, diff.TextOnly) { Problem = problem };
         }
@@ -66,6 +74,38 @@ public sealed record PendingRelease(
                 ? PublishForm.RequestReviewAsync(visit, request.Targets, selections: request.Selections)
             : request.IfPlan.Length > 0 ? RolloutsPage.PublishAsync(visit, request)
             : throw new RpcException(new(StatusCode.InvalidArgument, "The form does not name its changes."));
+    }
+
+    private static async Task<RolloutStatus?> AbortedAsync(Visit visit, Target[] targets, PublishResponse plan)
+    {
+        var rollouts = new Protocol.V1.Rollouts.RolloutsClient(visit.Api);
+        foreach (var target in targets)
+        {
+            var newest = await rollouts.ListRolloutsAsync(
+                new()
+                {
+                    Application = target.Application,
+                    Environment = target.Environment,
+                    Limit = 1,
+                },
+                cancellationToken: visit.Aborted
+            );
+            if (newest.Rollouts is [{ State: RolloutStatus.Types.State.Aborted } aborted])
+            {
+                var tried = await visit.Configs.GetReleaseAsync(
+                    new() { Number = aborted.Release },
+                    cancellationToken: visit.Aborted
+                );
+                if (tried.Changes.Select(KeyOf).Intersect(plan.Changes.Select(KeyOf)).Any())
+                {
+                    return aborted;
+                }
+            }
+        }
+
+        return null;
+
+        static (ConfigurationId, string) KeyOf(KeyChange change) => (change.Id, change.Key);
     }
 
     private static PublishRequest Request(Target[] targets, Selection[]? selections) =>

@@ -53,7 +53,7 @@ internal static class EditorPage
     {
         var id = DocumentIds.Of(visit);
         var found = await FindAsync(visit, id);
-        var document = Written(found);
+        var document = (await RenewAsync(visit, id, found, dryRun: true))?.Document ?? Written(found);
         await visit.ShowAsync<Editor>(
             new EditorModel(
                 await EnvironmentHead.ReadAsync(visit, mayBeMissing: true),
@@ -92,6 +92,14 @@ internal static class EditorPage
         {
             await CollisionChoices.TakeAsync(visit, request);
             var present = await FindAsync(visit, id);
+            if (present.Etag == model.Etag && IsBehind(present))
+            {
+                // The page has shown the renewed draft, so the text must be compared with that. A text that would be
+                // refused leaves the draft as it is.
+                await visit.Configs.PutDraftAsync(new(request) { DryRun = true }, cancellationToken: visit.Aborted);
+                request.IfMatch = (await RenewAsync(visit, id, present, dryRun: false))?.Etag ?? request.IfMatch;
+            }
+
             var draft = await visit.Configs.PutDraftAsync(request, cancellationToken: visit.Aborted);
 
             // A merge keeps the comments of only one text. This is the writer's last chance to see the other text.
@@ -114,6 +122,45 @@ internal static class EditorPage
         {
             var problem = PageProblem.Of(e);
             await visit.ShowAsync<Editor>(await ExplainAsync(visit, model with { Problem = problem }), problem.Status);
+        }
+    }
+
+    /// <summary>Something was published after the draft was begun, such as a rollback.</summary>
+    private static bool IsBehind(GetConfigurationResponse found) =>
+        found is { Draft.Document: not null, Published: not null }
+        && found.Draft.BaseRelease != found.Published.Release;
+
+    /// <summary>
+    /// The server puts the changes of such a draft on the present release when the draft is saved again. Null if there
+    /// is nothing to do, or if only the writer can merge the two.
+    /// </summary>
+    private static async Task<Draft?> RenewAsync(
+        Visit visit,
+        ConfigurationId id,
+        GetConfigurationResponse found,
+        bool dryRun
+    )
+    {
+        if (!IsBehind(found))
+        {
+            return null;
+        }
+
+        var request = new PutDraftRequest
+        {
+            Id = id,
+            Document = found.Draft.Document,
+            Author = Authors.Of(visit),
+            IfMatch = found.Etag,
+            DryRun = dryRun,
+        };
+        try
+        {
+            return await visit.Configs.PutDraftAsync(request, cancellationToken: visit.Aborted);
+        }
+        catch (RpcException e) when (PageProblem.Of(e).Kind is ProblemKind.Refused or ProblemKind.NotAllowed)
+        {
+            return null;
         }
     }
 

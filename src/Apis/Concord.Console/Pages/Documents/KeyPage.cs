@@ -45,7 +45,7 @@ internal static class KeyPage
         {
             var key = visit.Query("key");
             var model = await ReadAsync(visit, Id(visit, visit.Query("name")), key);
-            await visit.ShowAsync<KeyView>(model with { Value = model.Present.Newest ?? "" });
+            await visit.ShowAsync<KeyView>(model with { Value = model.Present.FirstText });
         });
         pages.Post("apps/{app}/{env}/key", static visit =>
             visit.Form("do") == "reveal" ? RevealAsync(visit) : SaveAsync(visit)
@@ -56,7 +56,7 @@ internal static class KeyPage
     {
         var id = Id(visit, visit.Query("name"));
         var model = await ReadAsync(visit, id, visit.Query("key"));
-        model = model with { Value = model.Present.Newest ?? "" };
+        model = model with { Value = model.Present.FirstText };
         var view = new ViewId
         {
             Application = id.Application,
@@ -154,7 +154,7 @@ internal static class KeyPage
                     !isInList && problem is null or { Detail.Code: "conflict" }
                         ? model.Seen
                         : (visit.Form(PresentKey.ShownField), visit.Form("etag")),
-                Value = value,
+                Value = SecretFields.Returned(visit, value),
                 Type = request.ValueTypes.GetValueOrDefault(key),
                 Problem = problem,
                 IsTaken = problem is null,

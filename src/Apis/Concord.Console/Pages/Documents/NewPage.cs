@@ -79,6 +79,7 @@ internal static class NewPage
         await visit.ShowAsync<New>(
             model with
             {
+                Value = SecretFields.Returned(visit, model.Value),
                 Problem = problem,
                 Present = problem is null ? await PresentKey.ReadAsync(visit, Id(model), model.Key) : null,
             },

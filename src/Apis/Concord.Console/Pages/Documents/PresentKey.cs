@@ -19,6 +19,9 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
     /// <summary>The value to begin with when somebody changes the key.</summary>
     public string? Newest => Own ?? (IsRemoved ? null : Published?.RawValue);
 
+    /// <summary>What its field begins with. Typing must replace a secret, not join its mask.</summary>
+    public string FirstText => SecretMask.IsIn(Newest) ? "" : Newest ?? "";
+
     public static async Task<PresentKey> ReadAsync(Visit visit, ConfigurationId id, string key)
     {
         // The version comes first. If somebody writes between these calls, the page shows a value that is newer than

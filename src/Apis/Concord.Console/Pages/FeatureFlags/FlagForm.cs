@@ -7,20 +7,20 @@ namespace Concord.WebConsole.Pages.FeatureFlags;
 /// <summary>Reads the form of a flag. The server checks the values.</summary>
 internal static class FlagForm
 {
-    public static FlagInfo Read(Visit visit)
+    /// <param name="present">The flag that the form has shown.</param>
+    public static FlagInfo Read(Visit visit, FlagInfo present)
     {
         var groups = Column("group").Zip(Column("group-percent"));
         var variants = Column("variant").Zip(Column("variant-percent"), Column("variant-value"));
-        return new()
+        var flag = new FlagInfo
         {
             Name = visit.Form("name").Trim(),
             Version = visit.Form("version"),
             Enabled = visit.Form("enabled") == "on",
             Description = visit.Form("description"),
             Owner = visit.Form("owner").Trim(),
-            Percent = Number(visit.Form("percent"), 100),
-            Users = { Split(visit.Form("users"), '\n') },
-            ExcludedUsers = { Split(visit.Form("excluded"), '\n') },
+            Users = { Names("users") },
+            ExcludedUsers = { Names("excluded") },
             Groups =
             {
                 from one in groups
@@ -40,6 +40,17 @@ internal static class FlagForm
             },
             DefaultVariant = visit.Form("default").Trim(),
         };
+
+        // As for 'concord flag on --users', the first users or groups limit a flag to them.
+        flag.Percent = Number(visit.Form("percent"), flag.Users.Count + flag.Groups.Count > 0 ? 0 : 100);
+        return flag;
+
+        // A document can have a name with a comma, such as one from LDAP.
+        IEnumerable<string> Names(string field) =>
+            Split(visit.Form(field), '\n')
+                .SelectMany(line =>
+                    present.Users.Contains(line) || present.ExcludedUsers.Contains(line) ? [line] : Split(line, ',')
+                );
 
         IEnumerable<string> Column(string name) => visit.Http.Request.Form[name].OfType<string>();
     }

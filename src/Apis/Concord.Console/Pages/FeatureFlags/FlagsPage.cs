@@ -20,10 +20,19 @@ public sealed record FlagsModel(
     public const int RowsPerPage = 100;
 
     public required FlagRules Rules { get; init; }
+
+    /// <summary>The flags that a draft adds or changes, as they are there.</summary>
+    public required IReadOnlyList<FlagInfo> Drafted { get; init; }
 }
 
 /// <param name="Flag">What the form shows. It has no version if it is new.</param>
-public sealed record FlagModel(EnvironmentHead Head, FlagInfo Flag, string Message = "", PageProblem? Problem = null);
+public sealed record FlagModel(
+    EnvironmentHead Head,
+    FlagInfo Flag,
+    FlagRules Rules,
+    string Message = "",
+    PageProblem? Problem = null
+);
 
 /// <summary>The feature flags of an environment, and the form of one flag.</summary>
 internal static class FlagsPage
@@ -64,6 +73,10 @@ internal static class FlagsPage
             )
             {
                 Rules = await SwitchPage.RulesAsync(visit),
+                Drafted =
+                    head.Drafts == 0
+                        ? []
+                        : [.. (await ReadAsync(visit, withDraft: true)).Flags.Where(static one => one.IsDrafted)],
             }
         );
     }
@@ -71,16 +84,25 @@ internal static class FlagsPage
     private static async Task EditAsync(Visit visit)
     {
         var head = await EnvironmentHead.ReadAsync(visit, mayBeMissing: true);
-        await visit.ShowAsync<FlagView>(new FlagModel(head, await FindAsync(visit, visit.Query("name"))));
+        await visit.ShowAsync<FlagView>(
+            new FlagModel(
+                head,
+                await FindAsync(visit, visit.Query("name"), withDraft: true),
+                await SwitchPage.RulesAsync(visit)
+            )
+        );
     }
 
     private static async Task SaveAsync(Visit visit)
     {
-        var (action, wanted) = (visit.Form("do"), FlagForm.Read(visit));
+        var (action, wanted) = (visit.Form("do"), FlagForm.Read(visit, new()));
         try
         {
-            var present = await FindAsync(visit, wanted.Name);
-            if (wanted.Version.Length == 0 && present.Version.Length > 0)
+            // The fields that differ are written: from the draft if a draft is saved, and else from the published flag.
+            var hasShownDraft = visit.Form("drafted").Length > 0;
+            var present = await FindAsync(visit, wanted.Name, withDraft: action is "draft" or "delete-draft");
+            wanted = new(FlagForm.Read(visit, present)) { IsDrafted = hasShownDraft };
+            if (wanted.Version.Length == 0 && (present.Version.Length > 0 || (present.IsDrafted && !hasShownDraft)))
             {
                 throw new RpcException(new(StatusCode.InvalidArgument, $"There is a flag '{present.Name}' already."));
             }
@@ -110,7 +132,7 @@ internal static class FlagsPage
         {
             var (head, problem) = (await EnvironmentHead.ReadAsync(visit, mayBeMissing: true), visit.ProblemOfWrite(e));
             await visit.ShowAsync<FlagView>(
-                new FlagModel(head, wanted, visit.Form("message"), problem),
+                new FlagModel(head, wanted, await SwitchPage.RulesAsync(visit), visit.Form("message"), problem),
                 problem.Status
             );
         }
@@ -147,15 +169,17 @@ internal static class FlagsPage
             );
     }
 
-    public static async Task<FlagInfo> FindAsync(Visit visit, string name) =>
-        (await ReadAsync(visit)).Flags.FirstOrDefault(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
-        ?? new() { Name = name, Percent = 100 };
+    public static async Task<FlagInfo> FindAsync(Visit visit, string name, bool withDraft = false) =>
+        (await ReadAsync(visit, withDraft)).Flags.FirstOrDefault(one =>
+            one.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
+        ) ?? new() { Name = name, Percent = 100 };
 
-    private static async Task<ListFlagsResponse> ReadAsync(Visit visit)
+    private static async Task<ListFlagsResponse> ReadAsync(Visit visit, bool withDraft = false)
     {
         try
         {
-            return await Client(visit).ListFlagsAsync(new() { Id = Id(visit) }, cancellationToken: visit.Aborted);
+            return await Client(visit)
+                .ListFlagsAsync(new() { Id = Id(visit), WithDraft = withDraft }, cancellationToken: visit.Aborted);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
         {

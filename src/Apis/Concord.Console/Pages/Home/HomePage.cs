@@ -26,6 +26,9 @@ public sealed record Need(
 
     /// <summary>The aborted rollout that the visitor may acknowledge, or 0.</summary>
     public long Abort { get; init; }
+
+    /// <summary>The lost service that the visitor may acknowledge.</summary>
+    public LostService? Loss { get; init; }
 }
 
 /// <summary>The kinds of needs, in the order in which they are shown.</summary>
@@ -33,6 +36,7 @@ public enum NeedKind
 {
     Cluster,
     Service,
+    Lost,
     Instances,
     Rollout,
     Background,
@@ -54,7 +58,16 @@ internal static class HomePage
     public static void Map(PageRoutes pages)
     {
         pages.Get("", ShowAsync);
-        pages.Post("", AcknowledgeAsync);
+        pages.Post("", static visit =>
+            visit.Form("lost").Length > 0 ? AcknowledgeLossAsync(visit) : AcknowledgeAsync(visit)
+        );
+    }
+
+    private static async Task AcknowledgeLossAsync(Visit visit)
+    {
+        var lost = new LostService { Service = visit.Form("lost"), Environment = visit.Form("env") };
+        await new Registry.RegistryClient(visit.Api).AcknowledgeLossAsync(lost, cancellationToken: visit.Aborted);
+        await visit.GoTo("");
     }
 
     private static async Task AcknowledgeAsync(Visit visit)
@@ -90,16 +103,7 @@ internal static class HomePage
             new HomeModel(
                 [
                     .. OfCluster(await members, (await alarms).Alarms, now.Silent),
-                    .. (known ?? [])
-                        .Where(static one => one is { Total: > 0, Healthy: 0 })
-                        .Select(static one => new Need(
-                            NeedKind.Service,
-                            $"{one.Name} has no healthy instance",
-                            Link.Service(one.Name),
-                            Text: one.Total == 1
-                                ? "Its only instance is not healthy."
-                                : $"None of its {one.Total} instances is healthy."
-                        )),
+                    .. known ?? [],
                     .. now.Troubles.Select(OfTrouble),
                     .. now
                         .Rollouts.Where(static one => one.State == "aborted")
@@ -107,8 +111,8 @@ internal static class HomePage
                             NeedKind.Rollout,
                             $"Rollout {one.Number} was aborted",
                             Link.Of(one),
-                            one.Scopes[0].Application,
-                            one.Scopes[0].Environment,
+                            one.Scopes.MaxBy(static scope => Environments.Stage(scope.Environment))!.Application,
+                            Environments.Gravest(one.Scopes.Select(static scope => scope.Environment)),
                             one.Detail
                         )
                         {
@@ -128,19 +132,61 @@ internal static class HomePage
         );
     }
 
-    /// <summary>The services; null if there are too many instances.</summary>
-    private static async Task<IReadOnlyList<ServiceSummary>?> ServicesAsync(Visit visit)
+    /// <summary>The services whose callers get no instance in some environment. Null if there are too many.</summary>
+    private static async Task<List<Need>?> ServicesAsync(Visit visit)
     {
         try
         {
-            return (
-                await new Registry.RegistryClient(visit.Api).ListServicesAsync(new(), cancellationToken: visit.Aborted)
-            ).Services;
+            var all = await ListAsync("");
+            var sick = all.Services.Where(static one => one.Healthy < one.Total).ToList();
+            var names = sick.Where(static one => one.Healthy > 0).ToDictionary(static one => one.Name);
+            List<Need> needs = [.. sick.Where(static one => one.Healthy == 0).Select(static one => Down(one, ""))];
+            foreach (var environment in names.Values.SelectMany(static one => one.Environments).Distinct())
+            {
+                needs.AddRange(
+                    from one in (await ListAsync(environment)).Services
+                    where one is { Total: > 0, Healthy: 0 } && names.ContainsKey(one.Name)
+                    select Down(one, environment)
+                );
+            }
+
+            return
+            [
+                .. needs,
+                .. all.Lost.OrderByDescending(static one => Environments.Stage(one.Environment)).Select(Lost),
+            ];
         }
         catch (RpcException e) when (PageProblem.Of(e).Kind == ProblemKind.Refused)
         {
             return null;
         }
+
+        async Task<ListServicesResponse> ListAsync(string environment) =>
+            await new Registry.RegistryClient(visit.Api).ListServicesAsync(
+                new() { Environment = environment },
+                cancellationToken: visit.Aborted
+            );
+
+        Need Lost(LostService one) =>
+            new(
+                NeedKind.Lost,
+                $"{one.Service} has lost its last instance{(one.Environment.Length > 0 ? $" in {one.Environment}" : "")}",
+                "",
+                Text: "It stopped without a goodbye. This stays until one returns, or somebody on call acknowledges it."
+            )
+            {
+                Loss = visit.Rights.MayMaintain(one.Service, "") ? one : null,
+            };
+
+        static Need Down(ServiceSummary one, string environment) =>
+            new(
+                NeedKind.Service,
+                $"{one.Name} has no healthy instance{(environment.Length > 0 ? $" in {environment}" : "")}",
+                Link.Service(one.Name),
+                Text: one.Total == 1
+                    ? "Its only instance is not healthy."
+                    : $"None of its {one.Total} instances is healthy."
+            );
     }
 
     private static IEnumerable<Need> OfCluster(

@@ -50,9 +50,10 @@ public sealed record MembersModel(
 /// <summary>The servers of the cluster.</summary>
 internal static class MembersPage
 {
-    public static void Map(PageRoutes pages) => pages.Get("cluster", ShowAsync);
+    public static void Map(PageRoutes pages) =>
+        pages.Get("cluster", static async visit => await visit.ShowAsync<Members>(await ReadAsync(visit)));
 
-    private static async Task ShowAsync(Visit visit)
+    public static async Task<MembersModel> ReadAsync(Visit visit)
     {
         var maintenance = new Maintenance.MaintenanceClient(visit.Api);
         var status = await maintenance.StatusAsync(new(), cancellationToken: visit.Aborted);
@@ -61,14 +62,6 @@ internal static class MembersPage
             new(),
             cancellationToken: visit.Aborted
         );
-        await visit.ShowAsync<Members>(
-            new MembersModel(
-                cluster,
-                status,
-                alarms.Alarms,
-                status.Header.MemberId,
-                await visit.Server.AskMembersAsync()
-            )
-        );
+        return new(cluster, status, alarms.Alarms, status.Header.MemberId, await visit.Server.AskMembersAsync());
     }
 }

@@ -68,6 +68,13 @@ internal static class RollbackPage
         }
     }
 
+    /// <summary>An editor cannot take a release back alone, but can request a review of that.</summary>
+    public static bool MayAsk(Visit visit, IEnumerable<ConfigurationId> changed) =>
+        changed.Any(id =>
+            visit.Rights.May(ConfigurationRight.Publish, id.Application, id.Environment)
+            || visit.Rights.May(ConfigurationRight.Edit, id.Application, id.Environment)
+        );
+
     private static async Task ShowAsync(Visit visit, bool isRevert)
     {
         var chosen = visit.Http.Request.Query[PublishForm.ConfirmField].OfType<string>();

@@ -10,7 +10,19 @@ namespace Concord.WebConsole.Pages.Reviews;
 
 public sealed record ReviewsModel(bool WithClosed, ListReviewsResponse Found);
 
-public sealed record ReviewModel(ReviewReport Report, PageProblem? Problem, string Comment);
+public sealed record ReviewModel(ReviewReport Report, PageProblem? Problem, string Comment)
+{
+    /// <summary>The keys that a rejected review still marks in the drafts.</summary>
+    public IReadOnlyList<KeyChange> Left { get; init; } = [];
+
+    /// <summary>The environments of its targets that the visitor may see.</summary>
+    public IEnumerable<Target> Places =>
+        Report
+            .Review.Targets.Select(static one => one.Split('/', '@'))
+            .Where(static parts => parts.Length > 1)
+            .Select(static parts => new Target { Application = parts[0], Environment = parts[1] })
+            .Distinct();
+}
 
 /// <summary>The list of reviews, and one review with its forms.</summary>
 internal static class ReviewsPage
@@ -40,11 +52,35 @@ internal static class ReviewsPage
 
     private static async Task ShowAsync(Visit visit, PageProblem? problem, string comment)
     {
-        var report = await ReadAsync(visit);
+        var model = new ReviewModel(await ReadAsync(visit), problem, comment);
         await visit.ShowAsync<ReviewView>(
-            new ReviewModel(report, problem, comment),
+            model.Report.Review is { State: "rejected", RollbackTo: 0 }
+                ? model with
+                {
+                    Left = await LeftAsync(visit, model),
+                }
+                : model,
             problem?.Status ?? StatusCodes.Status200OK
         );
+    }
+
+    /// <summary>A review stores no settings, so its change is known only while it is drafted.</summary>
+    private static async Task<IReadOnlyList<KeyChange>> LeftAsync(Visit visit, ReviewModel model)
+    {
+        try
+        {
+            var diff = await visit.Configs.DiffAsync(
+                new() { Targets = { model.Places } },
+                cancellationToken: visit.Aborted
+            );
+            return [.. diff.Changes.Where(one => one.Review == model.Report.Review.Number)];
+        }
+        catch (RpcException e)
+            when (PageProblem.Of(e).Kind is ProblemKind.NotThere or ProblemKind.NotAllowed or ProblemKind.Refused)
+        {
+            // The page still links to the drafts, and their page gives the reason.
+            return [];
+        }
     }
 
     private static async Task ActAsync(Visit visit)
@@ -57,7 +93,6 @@ internal static class ReviewsPage
             Comment = visit.Form("comment").ReplaceLineEndings("\n"),
             Plan = visit.Form("seen"),
             Strategy = visit.Form(RolloutsPage.StrategyField),
-            Rollout = RolloutForm.Read(visit),
             Confirm = { PublishForm.Confirmed(visit) },
         };
 
@@ -67,6 +102,8 @@ internal static class ReviewsPage
             request.Strategy = request.Strategy.Length > 0 ? request.Strategy : request.Action;
             request.Action = "publish";
         }
+
+        request.Rollout = RolloutForm.Read(visit, request.Strategy);
 
         if (request.Action == "publish" && visit.Form("at") is { Length: > 0 } typed)
         {
@@ -87,6 +124,7 @@ internal static class ReviewsPage
 
         try
         {
+            await RolloutForm.RequireKnownHostsAsync(visit);
             var review = (await visit.Approvals.ActOnReviewAsync(request, cancellationToken: visit.Aborted)).Review;
             await visit.GoTo(
                 review.IsRollout ? RolloutsPage.Address(review.Release)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
+using Grpc.Core;
 
 namespace Concord.WebConsole.Pages.Rollouts;
 
@@ -15,10 +16,50 @@ internal static class RolloutForm
     public const string Timeout = "gate-timeout";
     public const string Tolerance = "tolerate";
 
-    /// <summary>Null if all fields are empty.</summary>
-    public static RolloutSettings? Read(Visit visit)
+    private const StringSplitOptions Tidy = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
+
+    /// <summary>Each is looked up with a call of its own.</summary>
+    private const int HostsMax = 50;
+
+    /// <summary>The server takes either all steps or none, so the form adds a strategy's own to the canaries.</summary>
+    public static string[] StepsOf(string strategy) =>
+        strategy switch
+        {
+            "canary" or "restart" or "quick" => ["10%", "50%", "100%"],
+            "linear" => ["20%", "40%", "60%", "80%", "100%"],
+            _ => ["100%"],
+        };
+
+    /// <summary>A step that names nobody would test nothing.</summary>
+    /// <exception cref="RpcException">No connected instance has one of the typed addresses.</exception>
+    public static async Task RequireKnownHostsAsync(Visit visit)
     {
-        const StringSplitOptions Tidy = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
+        foreach (var host in visit.Form(Hosts).Split([',', ' '], Tidy).Take(HostsMax))
+        {
+            var found = await visit.Overview.ListFleetAsync(new() { Text = host }, cancellationToken: visit.Aborted);
+            visit.Server.Forget(visit.Http, found);
+            if (
+                found.Found == found.Instances.Count
+                && !found.Instances.Any(one => IsAt(one.Subscriber?.Instance, host))
+            )
+            {
+                throw new RpcException(
+                    new(
+                        StatusCode.InvalidArgument,
+                        $"No instance has the address '{host}'. Take one from the tab Instances."
+                    )
+                );
+            }
+        }
+
+        static bool IsAt(Instance? one, string host) =>
+            one is not null && (one.Id == host || one.Host.Equals(host, StringComparison.OrdinalIgnoreCase));
+    }
+
+    /// <summary>Null if all fields are empty.</summary>
+    /// <param name="strategy">Null for that of the form.</param>
+    public static RolloutSettings? Read(Visit visit, string? strategy = null)
+    {
         List<string> steps = [];
         if (visit.Form(Hosts).Split([',', ' '], Tidy) is [_, ..] hosts)
         {
@@ -36,7 +77,10 @@ internal static class RolloutForm
             );
         }
 
-        steps.AddRange(visit.Form(Steps).Split(',', Tidy));
+        var typed = visit.Form(Steps).Split(',', Tidy);
+        steps.AddRange(
+            typed is [] && steps.Count > 0 ? StepsOf(strategy ?? visit.Form(RolloutsPage.StrategyField)) : typed
+        );
         var settings = RolloutSettings.Of(
             steps.Count > 0 ? steps : null,
             Number(visit, Bake, 1000),

@@ -39,6 +39,7 @@ internal static class RolloutsPage
             return Link.Release((await visit.Configs.PublishAsync(request, cancellationToken: visit.Aborted)).Release);
         }
 
+        await RolloutForm.RequireKnownHostsAsync(visit);
         var start = new StartRolloutRequest
         {
             Publish = request,

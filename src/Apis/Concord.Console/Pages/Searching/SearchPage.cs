@@ -1,3 +1,4 @@
+using Concord.Documents.Formats;
 using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
 using Concord.WebConsole.Shared;
@@ -15,6 +16,12 @@ public sealed record SearchModel(string Text, IReadOnlyList<Hit> Pages, SearchRe
 /// <summary>One box for names, keys, values and commands.</summary>
 internal static class SearchPage
 {
+    /// <summary>Each costs a call.</summary>
+    private const int RolloutsSearched = 20;
+
+    /// <summary>A longer value does not fit into the line of a result.</summary>
+    private const int ValueShown = 100;
+
     /// <summary>The commands that the search takes, and the page of the application for each.</summary>
     private static readonly (string Verb, string Page)[] Commands =
     [
@@ -46,7 +53,7 @@ internal static class SearchPage
             cancellationToken: visit.Aborted
         );
         var hits = new List<Hit>();
-        if (words is [var only] && long.TryParse(only, out var release) && release > 0)
+        if (words is [var only] && long.TryParse(only, out var release) && await ExistsAsync(visit, release))
         {
             hits.Add(new($"Release {release}", Link.Release(release), "what it changed"));
         }
@@ -55,8 +62,47 @@ internal static class SearchPage
         hits.AddRange(await FlagsAsync(visit, text));
         hits.AddRange((await ServicesAsync(visit, words)).Take(Most(visit)));
         hits.AddRange(await HostsAsync(visit, text));
+        hits.AddRange(await CanariesAsync(visit, words));
         hits.AddRange(await ReleasesAsync(visit, text));
         await visit.ShowAsync<Search>(new SearchModel(text, hits, await values));
+    }
+
+    private static async Task<bool> ExistsAsync(Visit visit, long release) =>
+        release is > 0 and < long.MaxValue
+        && (
+            await visit.Configs.ListReleasesAsync(
+                new() { Before = release + 1, Limit = 1 },
+                cancellationToken: visit.Aborted
+            )
+        ).Releases
+            is [var found]
+        && found.Number == release;
+
+    /// <summary>The search of the API has the stable values. Canaries get those of their rollout.</summary>
+    private static async Task<IEnumerable<Hit>> CanariesAsync(Visit visit, string[] words)
+    {
+        var hits = new List<Hit>();
+        var activity = await visit.Overview.GetActivityAsync(new(), cancellationToken: visit.Aborted);
+        foreach (var rollout in activity.Rollouts.Where(static one => one.State != "aborted").Take(RolloutsSearched))
+        {
+            var release = await visit.Configs.GetReleaseAsync(
+                new() { Number = rollout.Number },
+                cancellationToken: visit.Aborted
+            );
+            var found =
+                from change in release.Changes
+                where change.Kind != KeyChange.Types.Kind.Removed
+                where words.All(word => KeySearch.Matches(change.Key, change.NewValue, word))
+                select new Hit(
+                    $"{change.Key} = {(change.NewValue.Length > ValueShown ? "…" : change.NewValue)}",
+                    Link.Of(rollout),
+                    $"for the canaries of {change.Id.Application}/{change.Id.Environment}"
+                );
+            hits.AddRange(found.Take(Most(visit) - hits.Count));
+            visit.Server.Forget(visit.Http, release);
+        }
+
+        return hits;
     }
 
     private static async Task<IEnumerable<Hit>> ServicesAsync(Visit visit, string[] words)

@@ -16,7 +16,7 @@ internal static class SecretsPage
         pages.Post("secrets", static async visit =>
         {
             await Keys(visit).RotateAsync(new(), cancellationToken: visit.Aborted);
-            await visit.GoTo("secrets");
+            await visit.GoTo("secrets?done=rotate");
         });
     }
 

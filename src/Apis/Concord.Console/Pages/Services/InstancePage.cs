@@ -7,12 +7,13 @@ namespace Concord.WebConsole.Pages.Services;
 
 /// <param name="ZoneIsOut">The whole zone is out of service, so the instance alone cannot be put back.</param>
 /// <param name="Reason">What the visitor had typed, after a refusal.</param>
+/// <param name="Warning">Why the visitor is asked again before a drain or a maintenance.</param>
 public sealed record InstanceModel(
     ServiceInstance Instance,
     bool ZoneIsOut,
     string Reason = "",
     PageProblem? Problem = null,
-    string DrainWarning = ""
+    (string Action, string Text)? Warning = null
 );
 
 /// <summary>One instance: its state, the reason for it, and how to take it out of service.</summary>
@@ -61,7 +62,7 @@ internal static class InstancePage
     private static async Task ActAsync(Visit visit)
     {
         var (service, id, reason) = (visit.Route("service"), visit.Form("id"), visit.Form("reason").Trim());
-        var client = Client(visit);
+        var (client, author) = (Client(visit), Authors.Take(visit));
         try
         {
             // A person who puts an instance back or replaces the reason must have seen why it is out of service now.
@@ -82,21 +83,14 @@ internal static class InstancePage
 
             switch (visit.Form("do"))
             {
-                case "out" or "back":
-                    var isOut = visit.Form("do") == "out";
-                    await client.SetMaintenanceAsync(
-                        new()
-                        {
-                            Instance = new() { Service = service, Id = id },
-                            Enabled = isOut,
-                            Reason = reason,
-                            Author = Authors.Take(visit),
-                        },
-                        cancellationToken: visit.Aborted
-                    );
+                case "out" when await MaintainAsync(dryRun: true) is { Warning: { Length: > 0 } warning }:
+                    await visit.ShowAsync<Instance>(present with { Reason = reason, Warning = ("out", warning) });
+                    return;
+                case "out" or "out-anyway" or "back":
+                    await MaintainAsync(dryRun: false);
                     break;
                 case "drain" when await DrainAsync(dryRun: true) is { Warning: { Length: > 0 } warning }:
-                    await visit.ShowAsync<Instance>(present with { Reason = reason, DrainWarning = warning });
+                    await visit.ShowAsync<Instance>(present with { Reason = reason, Warning = ("drain", warning) });
                     return;
                 case "drain" or "drain-anyway" or "undrain":
                     await DrainAsync(dryRun: false);
@@ -133,6 +127,19 @@ internal static class InstancePage
             );
         }
 
+        AsyncUnaryCall<SetMaintenanceResponse> MaintainAsync(bool dryRun) =>
+            client.SetMaintenanceAsync(
+                new()
+                {
+                    Instance = new() { Service = service, Id = id },
+                    Enabled = visit.Form("do") != "back",
+                    Reason = reason,
+                    Author = author,
+                    DryRun = dryRun,
+                },
+                cancellationToken: visit.Aborted
+            );
+
         AsyncUnaryCall<SetDrainResponse> DrainAsync(bool dryRun) =>
             client.SetDrainAsync(
                 new()
@@ -141,6 +148,7 @@ internal static class InstancePage
                     Id = id,
                     Enabled = visit.Form("do") != "undrain",
                     Reason = reason,
+                    Author = author,
                     DryRun = dryRun,
                 },
                 cancellationToken: visit.Aborted

@@ -16,6 +16,19 @@ internal static class LoginPage
 
     private static async Task ShowAsync(Visit visit)
     {
+        if (visit.Query("answer") is "deny" or "confirm")
+        {
+            await visit.ShowAsync<LoginEndView>(
+                visit.Query("answer") == "deny"
+                    ? new LoginEnd("The request is denied", "Nobody was signed in, and the link no longer works.")
+                    : new LoginEnd(
+                        "The command line is signed in",
+                        "You can close this page and return to your terminal."
+                    )
+            );
+            return;
+        }
+
         LoginSession asking;
         try
         {
@@ -25,7 +38,7 @@ internal static class LoginPage
         {
             var problem = PageProblem.Of(e);
             await visit.ShowAsync<LoginEndView>(
-                new LoginEnd("Nobody was signed in", $"{problem.Message} {problem.Remedy}"),
+                new LoginEnd("This link does not work", $"{problem.Message} {problem.Remedy}"),
                 StatusCodes.Status410Gone
             );
             return;
@@ -43,10 +56,8 @@ internal static class LoginPage
             visit.Route("request"),
             isDenied ? null : visit.Form(CodeField)
         );
-        await visit.ShowAsync<LoginEndView>(
-            isDenied
-                ? new LoginEnd("The request is denied", "Nobody was signed in, and the link no longer works.")
-                : new LoginEnd("The command line is signed in", "You can close this page and return to your terminal.")
-        );
+
+        // A reload must not send the answer again.
+        await visit.GoTo($"{visit.Place.Text}?answer={(isDenied ? "deny" : "confirm")}");
     }
 }

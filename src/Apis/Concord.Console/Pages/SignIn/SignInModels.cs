@@ -25,6 +25,12 @@ public sealed record KeptForm(
     /// <summary>The memory of a hidden field while the page is made. A form can have thousands of them.</summary>
     internal const long FieldBytes = 500;
 
+    internal const string SecretNotKept =
+        "A form with a secret or a password is not kept, so fill it in again on its page.";
+
+    /// <summary>It has no fields, and cannot be sent again.</summary>
+    public bool HadSecret { get; init; }
+
     /// <summary>The fields that people fill in. The others are for the server.</summary>
     private static readonly string[] Typed = ["key", "value", "text", "message", "reason"];
 
