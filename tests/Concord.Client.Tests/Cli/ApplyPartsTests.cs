@@ -203,6 +203,26 @@ public sealed class ApplyPartsTests : GitTest
     }
 
     [Fact]
+    public async Task An_author_cannot_approve_her_change_after_later_merges()
+    {
+        Commit("shop/prod a=1 b=1");
+        await RunAsync(Apply);
+        await RunAsync(Protect);
+        await RunAsync("role grant-config r approve *");
+        Commit("shop/prod a=alices b=1");
+        await RunAsync($"{Apply} --author alice");
+
+        foreach (var review in (int[])[2, 3])
+        {
+            Commit($"shop/prod a=alices b={review}");
+            Assert.Equal([$"review {review}: shop/prod"], await PartsAsync($"{Apply} --author bob"));
+            Assert.Matches("Authors cannot approve", await RunAsync($"review approve {review}", 6, "alice"));
+        }
+
+        Assert.Matches(@"alices .*\(alice\), review 3.*\n.*\(bob\), review 3", await RunAsync("config diff shop/prod"));
+    }
+
+    [Fact]
     public async Task A_review_is_withdrawn_when_the_files_take_its_change_back()
     {
         Commit("shop/prod a=1");

@@ -263,6 +263,13 @@ internal sealed class FileComparison
                 _batch.RecordOf(change.Path, change.After) with
                 {
                     Commit = _request.Commit,
+
+                    // The files still have the earlier merges, whose authors must not approve them.
+                    Others =
+                        old is not null
+                        && DraftAuthors.Remaining(_state, old, change.After, _batch.Author) is [_, ..] others
+                            ? others
+                            : null,
                 },
                 old?.Revision ?? 0
             );
