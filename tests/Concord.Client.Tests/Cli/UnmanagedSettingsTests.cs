@@ -30,6 +30,69 @@ public sealed class UnmanagedSettingsTests : GitTest
         await RunAsync(Plan);
     }
 
+    [Theory]
+    [InlineData(Apply, "new")]
+    [InlineData(Everything, "new")]
+    [InlineData(Everything, "old")]
+    public async Task A_drafted_secret_and_its_approval_outlast_a_release_of_its_file(string apply, string key)
+    {
+        Commit("shop/prod a=1");
+        await RunAsync(Apply);
+        await ReleaseAsync("shop/prod", "old=hunter1 --secret");
+        await RunAsync($"config put shop/prod {key}=hunter2 --secret");
+        await RunAsync($"review request shop/prod --key {key} -m secret");
+        await ApproveAsync(1);
+
+        Commit("shop/prod a=2");
+        Assert.Equal(["release 3: shop/prod"], await PartsAsync(apply));
+        Commit("shop/prod a=3");
+        Assert.Equal(["release 4: shop/prod"], await PartsAsync(apply));
+
+        Assert.DoesNotMatch("hunter2", await RunAsync("config get shop/prod --reveal"));
+        Assert.DoesNotMatch("earlier version", await RunAsync("review show 1"));
+        await RunAsync("review publish 1");
+        Assert.Equal(("3", "hunter2"), (await ValueAsync("shop/prod", "a"), await ValueAsync("shop/prod", key)));
+    }
+
+    [Fact]
+    public async Task A_review_or_a_deletion_waits_for_a_drafted_secret_also_with_force()
+    {
+        Commit("shop/prod a=1", "shop/dev a=1", "shop/test a=1");
+        await RunAsync(Apply);
+        await RunAsync("policy set */prod --approvals 1");
+        await RunAsync("config put shop/dev pw=hunter1 --secret");
+        await RunAsync("config put shop/prod pw=hunter2 --secret");
+        await RunAsync("review request shop/prod --key pw -m secret");
+        await ApproveAsync(1);
+        Commit("shop/prod a=2");
+        File.Delete(PathOf(FileOf("shop/dev")));
+
+        Assert.Equal(["blocked: shop/dev", "blocked: shop/prod"], await PartsAsync(Everything, 3));
+        Assert.Matches("unpublished secret.*\n.*Publish or discard that draft first", await RunAsync(Apply, 3));
+
+        await RunAsync("review publish 1");
+        await RunAsync("config publish shop/dev -m secret");
+        Assert.Equal(("hunter1", "hunter2"), (await ValueAsync("shop/dev", "pw"), await ValueAsync("shop/prod", "pw")));
+        Assert.Equal(["review 2: shop/prod"], await PartsAsync());
+    }
+
+    [Fact]
+    public async Task Force_discards_the_plain_keys_of_a_draft_but_not_its_secret()
+    {
+        Commit("shop/prod a=1");
+        await RunAsync(Apply);
+        await RunAsync("config put shop/prod pw=hunter2 --secret");
+        await RunAsync("config put shop/prod b=1");
+        Commit("shop/prod a=2");
+
+        Assert.Matches(@"\(unpublished draft\): b\n", await RunAsync(Apply, 3));
+        await RunAsync(Everything);
+        await RunAsync("config publish shop/prod -m secret");
+
+        Assert.Equal(("2", "hunter2"), (await ValueAsync("shop/prod", "a"), await ValueAsync("shop/prod", "pw")));
+        await RunAsync("config get shop/prod b", 4);
+    }
+
     [Fact]
     public async Task A_secret_is_renamed_in_the_file_and_removed_by_hand()
     {

@@ -208,6 +208,15 @@ internal sealed class ApplyPlan
     /// </summary>
     private ApplyPart Check(ApplyPart part)
     {
+        // A review of files takes the whole draft of each document, so it has no place for the secret.
+        if (
+            part.Changes.FirstOrDefault(one => one.HasDraftedSecret && (part.NeedsReview || one.Change.Rest is null)) is
+            { } waiting
+        )
+        {
+            return part with { State = PartState.Blocked, Error = DraftedSecrets.Waiting(waiting.Path) };
+        }
+
         part = part with { Review = part.NeedsReview ? OpenReviewOf(part) : 0 };
         var error = Attempt.Of(() =>
         {

@@ -64,8 +64,7 @@ public sealed record Drift(string Path, string Author, long Release, string Mess
     /// <summary>Null if the change has all that somebody has drafted.</summary>
     internal static Drift? Of(ConfigState state, StoredDraft draft, DocumentChange change)
     {
-        var rebased = DraftRebase.Of(state, draft);
-        var drafted = rebased.Collisions.Count == 0 ? rebased.Document : draft.Record.Document;
+        var drafted = Drafted(state, draft);
         if (drafted == change.Before || drafted == change.After)
         {
             return null;
@@ -75,6 +74,10 @@ public sealed record Drift(string Path, string Author, long Release, string Mess
         var lost = keys.Intersect(ChangedKeys(draft.Path, drafted, change.After), KeyText.Identity).ToList();
         return keys.Count > 0 && lost.Count == 0 ? null : new(draft.Path.Text, draft.Record.Author, 0, OfDraft, lost);
     }
+
+    /// <summary>The draft on top of the newest release. If the two collide, the draft as it is.</summary>
+    internal static ConfigDocument? Drafted(ConfigState state, StoredDraft draft) =>
+        DraftRebase.Of(state, draft) is { Collisions.Count: 0 } rebased ? rebased.Document : draft.Record.Document;
 
     private static Drift InRelease(ConfigState state, ConfigPath path, long release, List<string> keys)
     {

@@ -17,6 +17,9 @@ internal sealed record FileChange(DocumentChange Change, bool IsSelected)
     /// <summary>The running rollout that has another version of it; otherwise 0.</summary>
     public long Rollout { get; init; }
 
+    /// <summary>See <see cref="DraftedSecrets"/>. A release leaves them as the change's rest, if it has one.</summary>
+    public bool HasDraftedSecret { get; init; }
+
     /// <summary>Why the file cannot be used. Its content is then not shown, because it may have a secret.</summary>
     public ConfigError? Error { get; init; }
 

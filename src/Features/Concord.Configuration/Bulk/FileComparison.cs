@@ -180,12 +180,22 @@ internal sealed class FileComparison
 
         // Of a rollout that the files have not started, nothing is published yet.
         List<Drift> drift = [.. known.Of(path) >= rollout ? Drift.Of(_state, change, known.Of(path)) : []];
+        var hasSecret = false;
         if (!isStaged && _state.Rights.MayReadDraft(path))
         {
             var draft = _state.Draft(path);
-            drift.AddRange(
-                draft is { Record.Commit: null } && Drift.Of(_state, draft, change) is { } drafted ? [drafted] : []
-            );
+            if (draft is { Record.Commit: null })
+            {
+                var secrets = new DraftedSecrets(_state, draft, change);
+                hasSecret = secrets.Exist;
+                change = change with { Rest = hasSecret ? secrets.Rest() : null };
+
+                // A secret that cannot stay stops its part. It is no drift, because --force does not help.
+                var left = change with { After = change.Rest?.Document ?? change.After };
+                var isStopped = hasSecret && change.Rest is null;
+                drift.AddRange(!isStopped && Drift.Of(_state, draft, left) is { } drafted ? [drafted] : []);
+            }
+
             change = change with { Draft = DraftFor(change, draft) };
         }
 
@@ -195,6 +205,7 @@ internal sealed class FileComparison
                 Drift = drift,
                 IsForced = _request.Force || (drift.Count > 0 && _request.Forced.Any(one => one.Names(path))),
                 Rollout = rollout,
+                HasDraftedSecret = hasSecret,
             }
         );
         return true;
