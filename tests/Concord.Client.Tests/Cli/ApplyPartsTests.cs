@@ -110,6 +110,33 @@ public sealed class ApplyPartsTests : GitTest
     }
 
     [Fact]
+    public async Task A_new_service_whose_defaults_alone_violate_its_schema_is_applied_at_once()
+    {
+        Write("shop/schema.json", """{"required": ["pool"]}""");
+        Commit("shop/default name=x", "shop/dev pool=3");
+
+        Assert.Equal(["release 1: shop/default shop/dev shop/schema.json"], await PartsAsync());
+        Assert.Equal("x", await ValueAsync("shop/dev", "name"));
+    }
+
+    [Fact]
+    public async Task A_new_environment_waits_for_its_new_defaults_and_imports()
+    {
+        await RunAsync(Protect);
+        Commit("shop/default name=x", "shop/dev a=1", "mall/dev a=1");
+        Commit("shared/default s=1", "site/dev/imports shared", "site/dev a=1");
+
+        Assert.Equal(
+            [
+                "release 1: mall/dev",
+                "review 1: shared/default site/dev site/dev/imports",
+                "review 2: shop/default shop/dev",
+            ],
+            await PartsAsync()
+        );
+    }
+
+    [Fact]
     public async Task A_selection_limits_changes_prune_and_drift_but_takes_no_half_of_a_moved_key()
     {
         Commit("shop/default d=1", "shop/dev a=1", "shop/prod a=1", "shop/prod/old o=1", "mall/dev a=1");
@@ -118,7 +145,7 @@ public sealed class ApplyPartsTests : GitTest
         File.Delete(PathOf(FileOf("shop/prod/old")));
         Commit("shop/dev a=2", "mall/dev a=2");
 
-        Assert.Equal(["release 5: shop/dev"], await PartsAsync($"{Apply} --prune --env development --app shop"));
+        Assert.Equal(["release 4: shop/dev"], await PartsAsync($"{Apply} --prune --env development --app shop"));
         await RunAsync("plan DIR --prune --exit-code --env dev --env default --app shop");
         Assert.Matches("no application 'shp'", await RunAsync($"{Apply} --app shp", 2));
         Assert.Matches("environment 'prod'", await RunAsync($"{Apply} --app mall --env prod", 2));

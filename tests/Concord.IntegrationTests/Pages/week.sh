@@ -63,15 +63,17 @@ pipeline=$(root token create pipeline --role pipeline)
 service=$(root token create stock-prod --role stock-prod)
 git init -q team
 
-day 'Monday: both teams onboard a service. Dev does not wait, and nobody approves their own merge'
+day 'Monday: both teams onboard a service. Dev waits only for its new defaults, and nobody approves their own merge'
 mkdir -p team/{stock,orders}/{dev,prod} team/stock/default
 printf 'Pool: 4\n' >team/stock/default/application.yaml
 for file in team/{stock,orders}/{dev,prod}/application.yaml; do printf '# Shown to customers.\nGreeting: hello\n' >"$file"; done
 merge ann 'First settings'
-has stock/dev Greeting hello
+has orders/dev Greeting hello
+has stock/dev Greeting 'exit code 4'
 if as ann review approve "$(review_of stock/prod)"; then exit 1; fi
 as lea review show "$(review_of stock/prod)" 2>&1 | grep 'completes at once'
 for review in $(jq '.parts[].review // empty' applied.json | sort -u); do ship "$review" --wait; done
+has stock/dev Pool 4
 has stock/prod Pool 4
 start 1
 start 2

@@ -84,6 +84,10 @@ internal sealed partial class Dependencies
             return changes;
         }
 
+        // A new environment has no old values to run on while its new defaults and imports wait.
+        var isNew = _context.Baseline.Heads(scope.Application, scope.Environment).All(static head => head.Removed);
+        Join(changes.Where(one => isNew && one.Before is null));
+
         var byKey = (
             from change in changes
             from touched in change.Path.IsImports ? KeysOfImports(sides, sources) : Touched(change).Changed
