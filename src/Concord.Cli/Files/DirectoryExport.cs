@@ -70,22 +70,20 @@ internal sealed class DirectoryExport(string root, bool withFlags)
             Directory.CreateDirectory(root);
             var manifest = Manifest.Read(root);
             var selection = new Bulk.FileSelection([], [], manifest.Ignore ?? []);
+            var deleted = export
+                .Deleted.Select(static id => id.ToRecord())
+                .ToLookup(path => selection.Ignores(PathOf(path)));
             foreach (var application in export.Applications)
             {
                 var count = _done.Files.Count;
-                var entry = Write(application, selection);
+                var entry = Write(application, selection, deleted[true]);
                 if (_done.Files.Count > count || manifest.Applications.ContainsKey(application.Name))
                 {
                     manifest.Applications[application.Name] = entry;
                 }
             }
 
-            export
-                .Deleted.Select(static id => id.ToRecord())
-                .Where(path => !selection.Ignores(PathOf(path)))
-                .SelectMany(_layout.FilesOf)
-                .ToList()
-                .ForEach(Remove);
+            deleted[false].SelectMany(_layout.FilesOf).ToList().ForEach(Remove);
             if (access is not null)
             {
                 Save(Path.Join(root, AccessReader.FileName), access);
@@ -105,15 +103,32 @@ internal sealed class DirectoryExport(string root, bool withFlags)
     private static ConfigPath PathOf(ConfigurationPath path) =>
         ConfigPath.Find(path.ToString()) ?? throw DirectoryLayout.Unsafe(path.ToString());
 
-    private ManifestEntry Write(V1.ApplicationBundle application, Bulk.FileSelection selection)
+    /// <param name="ignoredDeletions">Those of all applications. Their files stay.</param>
+    private ManifestEntry Write(
+        V1.ApplicationBundle application,
+        Bulk.FileSelection selection,
+        IEnumerable<ConfigurationPath> ignoredDeletions
+    )
     {
         var entry = new ManifestEntry(application.Stamp);
+
+        // The stamp covers the whole application, so a later file would overwrite what is skipped without drift.
+        var known = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var path in ignoredDeletions)
+        {
+            if (path.Application == application.Name && _layout.FilesOf(path).Count > 0)
+            {
+                Skip(path);
+            }
+        }
+
         foreach (var bundled in application.Documents)
         {
             var (path, document) = (bundled.Id.ToRecord(), bundled.Document.ToRecord());
             var present = _layout.FilesOf(path);
             if (selection.Ignores(PathOf(path)))
             {
+                Skip(path);
                 continue;
             }
 
@@ -121,6 +136,7 @@ internal sealed class DirectoryExport(string root, bool withFlags)
             if (Bulk.Unmanaged.IsFlags(PathOf(path)) && !withFlags && present.Count == 0)
             {
                 _done.SkippedFlags.Add(path.ToString());
+                Skip(path);
                 continue;
             }
 
@@ -130,13 +146,22 @@ internal sealed class DirectoryExport(string root, bool withFlags)
             entry = DirectoryLayout.WithReferences(entry, path, document);
         }
 
-        if (!application.HasSchema || application.Documents.Count == 0 || selection.IgnoresSchema(application.Name))
+        if (application.HasSchema && selection.IgnoresSchema(application.Name))
         {
-            return entry;
+            known[ApplicationFiles.SchemaFile] = ApplicationFiles.Skipped;
+        }
+        else if (application.HasSchema && application.Documents.Count > 0)
+        {
+            Save(_layout.SchemaOf(application.Name), application.Schema);
+            application.Known.ToList().ForEach(one => known[one.Key] = one.Value);
         }
 
-        Save(_layout.SchemaOf(application.Name), application.Schema);
-        return entry with { Known = application.Known.Count > 0 ? new(application.Known) : null };
+        return entry with
+        {
+            Known = known.Count > 0 ? known : null,
+        };
+
+        void Skip(ConfigurationPath path) => known[$"{path.Environment}/{path.LocalName}"] = ApplicationFiles.Skipped;
     }
 
     private void Save(string file, string content)

@@ -142,6 +142,31 @@ public sealed class UnmanagedSettingsTests : GitTest
     }
 
     [Fact]
+    public async Task A_later_file_does_not_overwrite_what_an_export_has_left_out()
+    {
+        const string Ignored = "shop/prod/limits";
+        await ReleaseAsync("shop/prod", "a=1");
+        await ReleaseAsync(Ignored, "l=1");
+        await RunAsync("flag on shop/prod pay");
+        Write(".hand", """{"title": "hand"}""");
+        await RunAsync("schema put shop --file DIR/.hand");
+        Write("concord.json", $$"""{"ignore": ["{{Ignored}}", "shop/schema.json"]}""");
+        await RunAsync(Export);
+
+        Write("concord.json", Read("concord.json").Replace("\"shop/", "\"other/"));
+        Write("shop/schema.json", "{}");
+        Commit("shop/prod/flags beta.enabled=false", $"{Ignored} m=1");
+
+        Assert.Equal(
+            ["blocked: shop/schema.json", "blocked: shop/prod/flags", $"blocked: {Ignored}"],
+            await PartsAsync(Apply, 3)
+        );
+        await RunAsync(Export);
+        Commit($"{Ignored} l=2");
+        Assert.Equal([$"release 4: {Ignored}"], await PartsAsync());
+    }
+
+    [Fact]
     public async Task Files_switch_a_flag_but_do_not_undo_a_kill()
     {
         foreach (var value in (string[])["true", "false", "true"])

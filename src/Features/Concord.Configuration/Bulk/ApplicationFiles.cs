@@ -14,8 +14,11 @@ public sealed record ApplicationFiles(string Name, IReadOnlyList<ConfigFile> Fil
 {
     public const string SchemaFile = "schema.json";
 
+    /// <summary>The stamp of what an export has left out. It knows no version.</summary>
+    public const string Skipped = "skipped";
+
     /// <summary>
-    /// The stamps of single files that know more than the export, by <c>ENV/NAME</c> or <c>schema.json</c>.
+    /// The stamps of single files, by <c>ENV/NAME</c> or <c>schema.json</c>. They replace that of the export.
     /// </summary>
     public IReadOnlyDictionary<string, string> Known { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 

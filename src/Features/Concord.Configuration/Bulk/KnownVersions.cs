@@ -46,14 +46,19 @@ internal sealed class KnownVersions(ConfigState state, ApplicationFiles applicat
     /// <summary>The files know the configuration up to this release.</summary>
     public long Of(ConfigPath path) =>
         Math.Max(
-            Math.Max(AppliedVersions.Of(state, path.Text), _exported.ReleaseOf(path)),
-            ExportStamp.Read(state, application.Known.GetValueOrDefault(KeyOf(path), "")).Release
+            AppliedVersions.Of(state, path.Text),
+            application.Known.TryGetValue(KeyOf(path), out var stamp)
+                ? ExportStamp.Read(state, stamp).Release
+                : _exported.ReleaseOf(path)
         );
 
     public bool Knows(StoredSchema stored) =>
         stored.TimeUnixMs == AppliedVersions.Of(state, application.SchemaPath)
-        || stored.TimeUnixMs == _exported.SchemaTime
-        || StampOf(stored) == application.Known.GetValueOrDefault(ApplicationFiles.SchemaFile);
+        || (
+            application.Known.TryGetValue(ApplicationFiles.SchemaFile, out var stamp)
+                ? StampOf(stored) == stamp
+                : stored.TimeUnixMs == _exported.SchemaTime
+        );
 
     /// <summary>True if the text is the schema that was last applied, exported or pulled.</summary>
     public bool IsUnedited(string schema) =>

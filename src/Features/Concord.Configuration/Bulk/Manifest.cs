@@ -9,7 +9,7 @@ namespace Concord.Configuration.Bulk;
 /// <param name="References">keep or fill, by ENV/NAME.</param>
 public sealed record ManifestEntry(string? Exported = null, Dictionary<string, string>? References = null)
 {
-    /// <summary>The stamps of single files, by ENV/NAME or "schema.json". A pull writes them.</summary>
+    /// <summary>See <see cref="ApplicationFiles.Known"/>.</summary>
     public SortedDictionary<string, string>? Known { get; init; }
 }
 
