@@ -155,6 +155,28 @@ public sealed class ApplyPartsTests : GitTest
         Assert.Equal(("2", "2"), (await ValueAsync("shop/dev", "a"), await ValueAsync("mall/dev", "a")));
     }
 
+    [Theory]
+    [InlineData("x=1")]
+    [InlineData("x=2")]
+    public async Task A_selected_change_waits_for_an_outdated_review_of_the_same_key(string other)
+    {
+        Commit("shop/default x=1 k=old", "shop/dev a=1 k=dev");
+        await RunAsync(Apply);
+        await RunAsync(Protect);
+        Commit("shop/default x=1");
+        await RunAsync(Apply);
+        await ApproveAsync(1);
+
+        Commit($"shop/default {other} k=old", "shop/dev a=2 k=dev");
+        Assert.Equal(["release 2: shop/dev"], await PartsAsync($"{Apply} --env dev"));
+        Commit("shop/dev a=2");
+        Assert.Matches("shop/default/application, which is not selected", await RunAsync($"{Apply} --env dev", 3));
+
+        await RunAsync(Apply);
+        Assert.Matches("withdrawn", await RunAsync("review show 1"));
+        Assert.Equal("old", await ValueAsync("shop/dev", "k"));
+    }
+
     [Fact]
     public async Task A_refused_part_does_not_stop_the_others_but_a_syntax_error_does()
     {

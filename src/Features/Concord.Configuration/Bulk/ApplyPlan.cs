@@ -42,11 +42,15 @@ internal sealed class ApplyPlan
         _files = new(batch, request, time);
         _schemas = _files.Schemas.Where(static one => one.IsReady).ToDictionary(static one => one.Application);
 
-        var dependencies = new Dependencies(ContextOf(new(_files.Changes, [.. _schemas.Values]), isDryRun: true));
+        var dependencies = new Dependencies(
+            ContextOf(new(_files.Changes, [.. _schemas.Values]), isDryRun: true),
+            _files.OutdatedReviews
+        );
         var groups = _files
             .Changes.GroupBy(one => dependencies.GroupOf(one.Path))
             .ToLookup(static group => group.All(static one => one.IsReady));
         _stopped.UnionWith(groups[false].SelectMany(static group => group).Select(static one => one.Path));
+        _stopped.ExceptWith(_files.OutdatedReviews.Keys);
         List<ApplyPart> ready = [.. Divide(groups[true]).Select(Check)];
         var carried = ready.SelectMany(static part => part.Schemas).Select(static one => one.Application);
         var alone = _schemas.Values.ExceptBy(carried, static one => one.Application).ToList();

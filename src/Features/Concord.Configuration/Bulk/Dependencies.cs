@@ -23,9 +23,15 @@ internal sealed partial class Dependencies
     private readonly Dictionary<Scope, List<Reference>> _references = [];
 
     /// <param name="context">Has all changes of the files.</param>
-    public Dependencies(ChangeContext context)
+    /// <param name="outdated">Other changes of the same documents, which a review may still publish.</param>
+    public Dependencies(ChangeContext context, IReadOnlyDictionary<ConfigPath, DocumentChange> outdated)
     {
         _context = context;
+        foreach (var change in context.Change.Documents.Where(one => outdated.ContainsKey(one.Path)))
+        {
+            _touched[change.Path] = TouchedKeys.Of(change).Or(TouchedKeys.Of(outdated[change.Path]));
+        }
+
         _byScope = context.Change.Documents.ToLookup(static one => ScopeOf(one.Path));
         if (context.Change.Documents.Count < 2)
         {

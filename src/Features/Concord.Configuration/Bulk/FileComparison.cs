@@ -61,12 +61,16 @@ internal sealed class FileComparison
                 )
                 .Count
         );
+        AddOutdatedReviews();
         Changes.Sort(static (one, other) => string.CompareOrdinal(one.Path.Text, other.Path.Text));
         WarnOfUnlisted();
     }
 
     /// <summary>Ordered by path.</summary>
     public List<FileChange> Changes { get; } = [];
+
+    /// <summary>What the drafts of earlier files would change, in configurations that are not selected.</summary>
+    public Dictionary<ConfigPath, DocumentChange> OutdatedReviews { get; } = [];
 
     public List<SchemaChange> Schemas { get; } = [];
 
@@ -119,6 +123,33 @@ internal sealed class FileComparison
                 )
         );
         return paths;
+    }
+
+    /// <summary>They can still be published, so a selected change may depend on them.</summary>
+    private void AddOutdatedReviews()
+    {
+        var wanted = Changes.ToDictionary(static one => one.Path, static one => one.Change.After);
+        var drafts =
+            from application in _request.Applications
+            from path in _state.DraftPaths(application.Name)
+            where !_selection.Selects(path) && !_selection.Ignores(path)
+            where _state.Rights.MayRead(path) && _state.Rights.MayReadDraft(path)
+            select _state.Draft(path);
+        foreach (var draft in drafts.OfType<StoredDraft>().Where(static one => one.Record.Commit is not null))
+        {
+            var (path, published) = (draft.Path, _state.PublishedDocument(draft.Path));
+            var change = new DocumentChange(
+                path,
+                _state.Head(path)?.Release ?? 0,
+                published,
+                Drift.Drafted(_state, draft)
+            );
+            if (change.After != published && change.After != wanted.GetValueOrDefault(path, published))
+            {
+                OutdatedReviews[path] = change;
+                Changes.AddRange(wanted.ContainsKey(path) ? [] : [new(change, IsSelected: false)]);
+            }
+        }
     }
 
     /// <param name="file">Null if the configuration has none.</param>

@@ -39,6 +39,10 @@ internal sealed record TouchedKeys(IReadOnlySet<string> Changed, IReadOnlySet<st
         static bool IsValue(Written one) => one is { Text: not null, IsNull: false };
     }
 
+    /// <summary>Those of a document that may get either change.</summary>
+    public TouchedKeys Or(TouchedKeys other) =>
+        new(Changed.Union(other.Changed).ToHashSet(), Overridden.Intersect(other.Overridden).ToHashSet());
+
     /// <summary>
     /// The same text for all spellings of a key that a service may accept, and for all elements of a list.
     /// </summary>
