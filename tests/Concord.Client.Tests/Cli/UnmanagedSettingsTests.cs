@@ -113,6 +113,17 @@ public sealed class UnmanagedSettingsTests : GitTest
     }
 
     [Fact]
+    public async Task A_prune_names_a_document_whose_plain_keys_stay_because_of_a_secret()
+    {
+        Commit("shop/prod a=1", "shop/prod/db host=old");
+        await RunAsync(Apply);
+        await ReleaseAsync("shop/prod/db", "pw=hunter2 --secret");
+        File.Delete(PathOf(FileOf("shop/prod/db")));
+
+        Assert.Matches("shop/prod/db has no file, but has a secret", await RunAsync(Plan));
+    }
+
+    [Fact]
     public async Task A_secret_in_a_list_is_neither_lost_nor_given_to_another_element()
     {
         Write("shop/prod/application.yaml", "a: 1\nl:\n  - host: one\n");

@@ -170,6 +170,11 @@ internal sealed class FileComparison
         var present = isStaged ? _state.StagedDocument(path, rollout) : _state.PublishedDocument(path);
         if (file is null && present is not null && Unmanaged.StaysWithoutFile(path, present))
         {
+            if (isSelected && _request.Prune && !Unmanaged.IsFlags(path) && SecretSealer.PlainKeys(path, present).Any())
+            {
+                Warnings.Add($"{path} has no file, but has a secret, so it stays with all its keys.");
+            }
+
             return false;
         }
 
