@@ -119,7 +119,7 @@ public sealed class ApplyCommandTests : TeamTest
 
         Assert.Equal(("new", "second"), (await ValueAsync("shop/prod", "pw"), await ValueAsync("shop/prod", "l:0")));
         Write("shop/dev/application.properties", Read(Prod));
-        Assert.Matches("no published secret", await RunAsync(Apply, 2));
+        Assert.Matches("(?s)no published secret.*concord config export shop/dev", await RunAsync(Apply, 2));
         Write("shop/dev/application.properties", "");
         Write(Prod, "pw=guess");
         Assert.Matches("'pw' is secret", await RunAsync("plan DIR", 2));

@@ -86,7 +86,8 @@ internal static class FileSecrets
                     throw Refusal.Invalid(
                         $"The mask of '{ConfigNames.Shorten(secret.Key)}' stands for no published secret.",
                         "documents",
-                        $"Delete its line, or set the secret: 'concord config put {path} KEY=- --secret'."
+                        $"Copy the present mask, which 'concord config export {path}' prints. Or delete its line, "
+                            + $"or set the secret: 'concord config put {path} KEY=- --secret'."
                     );
                 }
 
