@@ -30,6 +30,22 @@ public sealed class PullCommandTests : GitTest
     }
 
     [Fact]
+    public async Task Reverting_the_commit_of_a_pull_takes_its_hotfix_back()
+    {
+        await ReleaseAsync("shop/prod", "a=1");
+        await RunAsync(Export);
+        var manifest = Read("concord.json");
+        await ReleaseAsync("shop/prod", "a=hotfix");
+        await RunAsync("pull DIR");
+        await RunAsync(Apply);
+
+        Write("concord.json", manifest);
+        Commit("shop/prod a=1");
+
+        Assert.Equal(["release 3: shop/prod"], await PartsAsync());
+    }
+
+    [Fact]
     public async Task A_conflict_leaves_its_file_and_its_drift_and_the_other_files_are_merged()
     {
         Commit("shop/prod a=1 b=1", "shop/dev a=1");
