@@ -20,7 +20,12 @@ internal static class NumberOption
 
     /// <summary>The number of a release, as an argument.</summary>
     public static Argument<long?> Release(string name, string description) =>
-        new(name) { Description = description, CustomParser = result => Parse(result, name, min: 1) };
+        new(name)
+        {
+            Description = description,
+            Arity = ArgumentArity.ExactlyOne,
+            CustomParser = result => Parse(result, name, min: 1),
+        };
 
     /// <summary>A count, as an argument.</summary>
     public static Argument<long?> Positive(string name, string description) => Release(name, description);

@@ -152,6 +152,15 @@ public sealed class ApplyCommandTests : TeamTest
         Assert.DoesNotMatch("drift", await RunAsync("plan DIR --exit-code", 7));
     }
 
+    [Theory]
+    [InlineData("review show", "REVIEW")]
+    [InlineData("review approve", "REVIEW")]
+    [InlineData("config show", "RELEASE")]
+    [InlineData("config pin shop/prod", "RELEASE")]
+    [InlineData("cluster resize", "SIZE")]
+    public async Task A_missing_number_is_a_usage_error(string command, string name) =>
+        Assert.Contains(name, await RunAsync(command, 2), StringComparison.Ordinal);
+
     [Fact]
     public async Task Only_prune_deletes_and_only_in_the_applications_of_the_directory()
     {
