@@ -349,6 +349,96 @@ public sealed class RolloutControllerTests
         Assert.Equal(RolloutState.Completed, Run(25));
     }
 
+    [Theory]
+    [InlineData(1, 0, RolloutState.Paused)]
+    [InlineData(1, 40, RolloutState.Paused)]
+    [InlineData(2, 40, RolloutState.Completed)]
+    public void A_step_does_not_pass_on_a_few_surviving_canaries(int survivors, int tolerance, RolloutState end)
+    {
+        Start("50", tolerance);
+        _fleet.FindAll(IsCanary).Skip(survivors).ToList().ForEach(Leave);
+
+        Assert.Equal(end, Run(200));
+        Assert.Equal(end == RolloutState.Paused, _rollout.Reason.Contains("lacks 3", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_goodbye_that_arrives_late_counts_too()
+    {
+        Start("50");
+        var (first, late) = (_fleet.First(IsCanary), _fleet.Last(IsCanary));
+        Leave(first);
+        _fleet.Remove(late);
+        Run(3);
+        Leave(late);
+
+        Assert.Equal((RolloutState.Paused, 0), (Run(200), _rollout.Passed));
+    }
+
+    [Fact]
+    public void Goodbyes_and_their_successors_do_not_hide_a_crash()
+    {
+        Start("50");
+        Leave(_fleet.First(IsCanary));
+        Run(3);
+        _fleet.Remove(_fleet.First(IsCanary));
+        for (var round = 0; round < 4; round++)
+        {
+            Leave(_fleet.First(IsCanary));
+            Connect($"next-{round}");
+            Run(5);
+        }
+
+        Assert.StartsWith("The gate 'connected' failed", _rollout.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_resume_accepts_a_scale_down_also_for_a_later_deployment()
+    {
+        Start("100");
+        _fleet[..4].ForEach(Leave);
+        Assert.Equal(RolloutState.Paused, Run(200));
+
+        _rollout = Succession.Forgive(_rollout) with { State = RolloutState.Running };
+        Run(5);
+        Leave(_fleet[0]);
+        Connect("successor");
+        Assert.Equal(RolloutState.Completed, Run(25));
+    }
+
+    [Theory]
+    [InlineData("50", 0)]
+    [InlineData("100", 0)]
+    [InlineData("100", 20)]
+    public void A_deployment_goes_through_although_successors_come_before_the_goodbyes(string steps, int tolerance)
+    {
+        Start(steps, tolerance);
+        foreach (var old in _fleet.ToList())
+        {
+            Connect($"next-{old.Id}");
+            _fleet.Remove(old);
+            Run(1);
+            Leave(old);
+            Run(1);
+        }
+
+        Assert.Equal(RolloutState.Completed, Run(60));
+    }
+
+    [Fact]
+    public void A_step_does_not_count_a_canary_that_has_left_before_it()
+    {
+        Start("50");
+        var canary = _fleet.First(IsCanary);
+        _rollout = RolloutController.Pass(_rollout);
+        _fleet.Remove(canary);
+        Connect("successor");
+        Run(3);
+        Leave(canary);
+
+        Assert.Equal(RolloutState.Completed, Run(60));
+    }
+
     [Fact]
     public void A_goodbye_after_a_rejection_is_no_excuse()
     {

@@ -212,7 +212,7 @@ internal sealed class RolloutController
         yield return DefaultGates.Accepted(fleet);
         if (rollout.Departures is { } departures)
         {
-            yield return Succession.Measure(departures, fleet);
+            yield return Succession.Measure(departures, fleet, plan.TolerancePercent);
         }
 
         if (restarts is not null)
@@ -282,13 +282,18 @@ internal sealed class RolloutController
         // Goodbyes within the tolerance leave the bake time alone. A large fleet always has some.
         _leaving.Observe(excused.Count > 0, seen.NowMs);
         var gone = excused.FindAll(one => !one.MayReturn || _leaving.Ms >= ReconnectMs);
-        if (gone.Count > 0 && seen.Fleet.Counts.Disconnected > Tolerated(rollout, seen.Fleet))
+        var beyond = seen.Fleet.Counts.Disconnected - Tolerated(rollout, seen.Fleet);
+
+        // Only a goodbye names the environment of a missing canary. So the count waits until all are explained.
+        if (beyond > 0 && gone.Count >= beyond)
         {
             return Succession.Release(rollout, seen.Fleet, gone);
         }
 
+        // A replacement would start the timers again, so a canary that has crashed might never fail its gate.
         return rollout.State == RolloutState.Paused ? new(rollout)
             : rollout.Passed == rollout.Steps.Count ? BeginStep(rollout, seen)
+            : beyond > 0 ? new(Bake(rollout, seen))
             : Succession.Refill(rollout, seen.Fleet) ?? new(Bake(rollout, seen));
     }
 
@@ -309,6 +314,13 @@ internal sealed class RolloutController
         if (!seen.IsComplete && _incomplete.Ms < CensusMs)
         {
             return new(rollout);
+        }
+
+        if (seen.Fleet.Counts.Disconnected > Tolerated(rollout, seen.Fleet))
+        {
+            // The step would count a canary that has left, and its successor too.
+            var reason = "The next step begins when the missing canaries have returned or said goodbye.";
+            return new(Wait(rollout, seen, reason, rollout.Plan.TimeoutMs));
         }
 
         if (seen.Vacancy is { } vacancy)

@@ -36,6 +36,8 @@ internal static class Succession
     /// <summary>A deployment may stop a canary, and then the older instance that has replaced it.</summary>
     private const int GoodbyesPerCanary = 2;
 
+    private const string Causes = "because of a deployment, a scale-down or the release itself";
+
     /// <summary>The missing canaries whose goodbye says nothing against the release.</summary>
     public static List<Goodbye> Excused(Rollout rollout, Observation seen) =>
         [
@@ -55,9 +57,12 @@ internal static class Succession
         var departures = (rollout.IsWaiting ? Forgive(rollout) : rollout).Departures?.ToList() ?? [];
         foreach (var (scope, count) in goodbyes.CountBy(static one => one.Scope))
         {
-            var earlier = departures.Find(one => one.Environment == scope) ?? new(scope, 0);
+            var had = count + fleet.Canaries.Count(one => one.Scope == scope);
+            var earlier = departures.Find(one => one.Environment == scope) ?? new(scope, had);
             departures.Remove(earlier);
-            var canaries = Math.Max(earlier.Canaries, count + fleet.Canaries.Count(one => one.Scope == scope));
+
+            // A resume accepts fewer canaries. The number never grows, because a successor may precede a goodbye.
+            var canaries = earlier.Goodbyes == 0 ? Math.Min(earlier.Canaries, had) : earlier.Canaries;
             departures.Add(earlier with { Canaries = canaries, Goodbyes = earlier.Goodbyes + count });
         }
 
@@ -117,7 +122,7 @@ internal static class Succession
         return added == 0 ? null : new(next, canaries);
     }
 
-    /// <summary>A person has resumed the step. It no longer waits for an environment that has no instance.</summary>
+    /// <summary>A person has resumed the step. It no longer waits for the missing successors.</summary>
     public static Rollout Forgive(Rollout rollout) =>
         rollout with
         {
@@ -126,16 +131,20 @@ internal static class Succession
                 .ToList(),
         };
 
-    /// <summary>The step may go on with fewer canaries, but not while an environment has lost all of them.</summary>
-    public static GateReading Measure(IReadOnlyList<Departure> departures, Fleet fleet)
+    /// <summary>The step waits for the successors, because its survivors say nothing about those that left.</summary>
+    public static GateReading Measure(IReadOnlyList<Departure> departures, Fleet fleet, int tolerancePercent)
     {
         var worst = departures.MaxBy(static one => one.Goodbyes - (GoodbyesPerCanary * one.Canaries))!;
         var (goodbyes, limit) = (worst.Goodbyes, GoodbyesPerCanary * worst.Canaries);
-        var covered = fleet.Canaries.Select(static one => one.Scope).ToHashSet();
-        var isVacant = fleet.Size == 0 || departures.Any(one => one.Goodbyes > 0 && !covered.Contains(one.Environment));
+        var present = fleet.Canaries.CountBy(static one => one.Scope).ToDictionary();
+        var open = departures.Where(static one => one.Goodbyes > 0).ToList();
+        var isVacant = fleet.Size == 0 || open.Exists(one => !present.ContainsKey(one.Environment));
+        var missing = open.Sum(one => Math.Max(0, one.Canaries - present.GetValueOrDefault(one.Environment)));
+        var isShort = missing > (fleet.Canaries.Count + missing) * tolerancePercent / 100;
         var (verdict, outcome) =
             goodbyes > limit ? (GateVerdict.Fail, ", so the release may be stopping them")
             : isVacant ? (GateVerdict.NoData, ", and no successor is connected yet")
+            : isShort ? (GateVerdict.NoData, $", and the step lacks {missing}, {Causes}")
             : (GateVerdict.Pass, "");
         return new(GateName, verdict, goodbyes, limit, $"{Canaries(goodbyes)} said goodbye (limit {limit}){outcome}");
     }
