@@ -1,7 +1,10 @@
+using Concord.Client;
+using Concord.Client.Subscriptions;
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Releases.Impacts;
+using Concord.Tests.Client;
 using Concord.Tests.Configs;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -94,8 +97,30 @@ public sealed class WithoutCanaryTests
         }
     }
 
+    [Fact]
+    public async Task A_rollout_waits_for_the_first_report_of_an_instance_that_is_starting()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
+        await cluster.RunAsync(0, "", Policy);
+        await using var client = new ConcordClient(TestClients.Options([new(cluster.Servers.ClientUrl(0))]));
+        var options = new ConfigSubscriptionOptions { HoldReports = true };
+        await using var starting = client.Subscribe(new("shop", "prod"), options);
+        await starting.WaitForServerAsync(default);
+
+        await cluster.RollAsync("new", 0, "waits for their first report", "--strategy canary");
+        await cluster.UntilAsync("is running.*waits for their first report", "rollout status 2");
+        Assert.Equal("old", starting.Current!.Settings["mode"]);
+        starting.StartReporting();
+
+        await cluster.UntilAsync("1 of 1", "rollout status 2");
+    }
+
     [Theory]
     [InlineData("connected", "shop/prod", null)]
+    [InlineData("starting", "shop/prod", Vacancy.Starting)]
+    [InlineData("starting", "shop/prod/db", Vacancy.Nobody)]
+    [InlineData("starting", "mail/prod", Vacancy.Nobody)]
+    [InlineData("old starting", "shop/prod", Vacancy.Nobody)]
     [InlineData("reader", "shop/prod", Vacancy.Nobody)]
     [InlineData("goodbye", "shop/prod", Vacancy.Returning)]
     [InlineData("old goodbye", "shop/prod", Vacancy.Nobody)]
@@ -119,12 +144,15 @@ public sealed class WithoutCanaryTests
         centre.Time.Advance(TimeSpan.FromHours(1));
         var secondsAgo = fleet.StartsWith("old", StringComparison.Ordinal) ? 121 : 119;
         var then = centre.Time.GetUtcNow().AddSeconds(-secondsAgo).ToUnixTimeMilliseconds();
+        var isStarting = fleet is "starting" or "old starting";
         var instance = new CountedInstance(ConfigCentre.Key(path.Split('/')[0], "prod"))
         {
             OnlyReads = fleet == "reader",
+            CanBeCanary = !isStarting,
+            StartingSinceUnixMs = isStarting ? then : 0,
         };
         var census = new InstanceCensus(
-            _ => fleet is "connected" or "reader" ? [instance] : [],
+            _ => isStarting || fleet is "connected" or "reader" ? [instance] : [],
             fleet == "silent member" ? ["n2"] : []
         )
         {

@@ -44,6 +44,10 @@ public sealed record ConnectedInstance(
     internal CountedInstance Counted(string id)
     {
         var (instance, hasReported) = (Status.Instance, Status.ReportedUnixMs > 0);
+        var isNamed = !instance.Id.StartsWith(ViewSubscription.Unnamed, StringComparison.Ordinal);
+
+        // A client that cannot report counts as having applied what it was sent.
+        var hasAnswered = hasReported || Status.AppliedVersion.Length > 0;
         return new(Status.View.With(Labels))
         {
             Id = id,
@@ -64,11 +68,8 @@ public sealed record ConnectedInstance(
                         Status.RejectedRelease == 0 ? null : Status.Reason
                     )
                     : null,
-
-            // A client that cannot report counts as having applied what it was sent.
-            CanBeCanary =
-                !instance.Id.StartsWith(ViewSubscription.Unnamed, StringComparison.Ordinal)
-                && (hasReported || Status.AppliedVersion.Length > 0),
+            CanBeCanary = isNamed && hasAnswered,
+            StartingSinceUnixMs = isNamed && !hasAnswered ? ConnectedUnixMs : 0,
             Restarter = instance.ProgramRestarts switch
             {
                 ProgramRestarts.AtOnce => Restarter.Run,

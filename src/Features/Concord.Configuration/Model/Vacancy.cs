@@ -11,4 +11,7 @@ public enum Vacancy
 
     /// <summary>Such instances are lost or refused, or a member does not answer.</summary>
     Lost,
+
+    /// <summary>Such instances have just connected, and have not reported yet.</summary>
+    Starting,
 }

@@ -363,8 +363,13 @@ internal sealed class RolloutController
                 Reason = "No instance could be a canary.",
             },
 
-            // A goodbye counts only for the time of return, so only a fleet that keeps stopping causes a pause.
-            Vacancy.Returning => Wait(rollout, seen, ImpactText.TextOf(vacancy), 2 * rollout.Plan.ReturnMs),
+            // These count only for the time of return, so only a fleet that keeps stopping causes a pause.
+            Vacancy.Returning or Vacancy.Starting => Wait(
+                rollout,
+                seen,
+                ImpactText.TextOf(vacancy),
+                2 * rollout.Plan.ReturnMs
+            ),
             _ => Wait(rollout, seen, ImpactText.TextOf(vacancy), rollout.Plan.TimeoutMs),
         };
 

@@ -21,7 +21,8 @@ internal static class CanarySearch
             : request.DryRun ? new PolicyCheck(context, review: null).Rollout?.Plan
             : context.RequiresRollout ? request.Rollout
             : null;
-        return required is null || Changed(context, context.Followed).Any(static one => !one.IsRefused)
+        return
+            required is null || Changed(context, context.Followed).Any(static one => one.CanBeCanary && !one.IsRefused)
             ? null
             : VacancyOf(context, request.Rollout ?? required);
     }
@@ -36,15 +37,20 @@ internal static class CanarySearch
         }
 
         var ends = Changed(context, new(context, census.Gone))
-            .Where(one => !(one.End!.WasBrief && GetsFirstSettings(context, one.View)))
+            .Where(one => one.CanBeCanary && !(one.End!.WasBrief && GetsFirstSettings(context, one.View)))
             .Select(static one => one.End!)
             .ToList();
         var since = context.Time.ToUnixTimeMilliseconds() - plan.ReturnMs;
+
+        // The time is limited, because some programs never report.
+        var isStarting = Changed(context, context.Followed)
+            .Any(one => one.StartingSinceUnixMs > since && !GetsFirstSettings(context, one.View));
 
         // A member that is older than the first release has seen every instance come and go.
         var hasRestarted = census.StartedUnixMs > Math.Max(since, state.Release(1)?.Record.TimeUnixMs ?? 0);
         return census.Silent.Count > 0 || ends.Exists(static one => one.IsLost) ? Vacancy.Lost
             : hasRestarted || ends.Exists(one => one.UnixMs > since) ? Vacancy.Returning
+            : isStarting ? Vacancy.Starting
             : Vacancy.Nobody;
     }
 
@@ -70,7 +76,7 @@ internal static class CanarySearch
         var ofDocuments = followed
             .Documents.Where(one => Differs(context.TryEffectOn(one.Key)))
             .SelectMany(static one => one.Value);
-        return ofViews.Concat(ofDocuments).Where(static one => one is { CanBeCanary: true, OnlyReads: false });
+        return ofViews.Concat(ofDocuments).Where(static one => !one.OnlyReads);
 
         bool Differs(ViewEffect? effect) =>
             effect is not { Changes.Count: 0 } || !effect.IsVisibleTo(context.Visibility);

@@ -183,6 +183,7 @@ internal static class ImpactText
         {
             Vacancy.Nobody => " of this change, so the rollout completes at once.",
             Vacancy.Returning => ", but instances or members have just stopped. The rollout waits for them to return.",
+            Vacancy.Starting => ", but instances are starting. The rollout waits for their first report.",
             _ => ", but instances are lost or refused, or a member does not answer. The rollout waits for them.",
         };
 

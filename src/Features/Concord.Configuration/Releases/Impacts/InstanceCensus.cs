@@ -57,6 +57,9 @@ public sealed record CountedInstance(ViewKey View)
 
     public bool CanBeCanary { get; init; } = true;
 
+    /// <summary>When it connected, if it can be a canary as soon as it has reported. Otherwise 0.</summary>
+    public long StartingSinceUnixMs { get; init; }
+
     public bool IsRefused { get; init; }
 
     /// <summary>It has read its view without subscribing to it.</summary>
