@@ -4,7 +4,7 @@ from random import Random
 
 from cluster import Outage, until
 from random_flags import GROUPS, USERS, random_flags
-from scenario import Scenario, each
+from scenario import COUNT, LANGUAGES, Scenario, each
 
 
 class Flags(Scenario):
@@ -51,3 +51,17 @@ class Flags(Scenario):
         self.cluster.run(f"config publish {self.scope} -m flag")
         on = each([True, None])
         until(lambda: [one.ask("evaluate", "new", "ann", []) for one in (early, offline)], [on, on])
+
+    def test_a_client_can_be_the_canary_of_the_first_flag(self):
+        self.publish(size=1)
+        clients = self.start()
+        clients.do("flags", self.scope)
+        until(lambda: self.listed("state"), ["applied"] * COUNT)
+        off = each([False, None])
+
+        self.cluster.run(f"flag on {self.scope} new --draft")
+        self.cluster.run(f"rollout start {self.scope} -m flag --steps instance:{LANGUAGES[0]} --bake 10m")
+        until(lambda: clients.ask("evaluate", "new", "ann", []), off | {LANGUAGES[0]: [True, None]})
+
+        self.cluster.run(f"rollout abort {self.scope}")
+        until(lambda: clients.ask("evaluate", "new", "ann", []), off)

@@ -65,7 +65,7 @@ internal static class FleetText
                 $"restart pending for {instance.AppliedRelease}: {Visible.Of(string.Join(", ", entry.RestartKeys))}",
                 Palette.Changed
             ),
-            ReleaseStatus.Applied => new($"applied {instance.AppliedRelease}", Palette.Added),
+            ReleaseStatus.Applied => new($"applied {instance.AppliedRelease}".TrimEnd(), Palette.Added),
             _ => new($"sent {instance.SentRelease}, no report yet", Palette.Changed),
         };
     }

@@ -4,6 +4,7 @@ using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Releases.Impacts;
+using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -95,6 +96,49 @@ public sealed class WithoutCanaryTests
             using var body = new StringContent("{}", null, "application/json");
             (await http.PostAsync(new Uri($"effective/{path}", UriKind.Relative), body)).EnsureSuccessStatusCode();
         }
+    }
+
+    [Theory]
+    [InlineData("abort", 0, false)]
+    [InlineData("continue", 2, false)]
+    [InlineData("abort", 0, true)]
+    public async Task The_first_flag_of_an_environment_has_a_canary(string command, int reached, bool importsFlags)
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
+        if (importsFlags)
+        {
+            await cluster.RunAsync(0, "", "config put shared/prod/flags other:enabled=true");
+            using var folder = new TemporaryDirectory();
+            var file = folder.Write("imports.yaml", "- shared/flags");
+            await cluster.RunAsync(0, "", "config put shop/prod/imports --file", file);
+            await cluster.RunAsync(0, "", "config publish --all -m m");
+        }
+
+        await cluster.RunAsync(0, "", "policy set */prod --strategy canary --steps 50 --bake 1s");
+        var options = TestClients.Options([new(cluster.Servers.ClientUrl(0))]);
+        await using ConcordClient one = new(options with { Host = "one" }),
+            two = new(options with { Host = "two" });
+        var view = new Concord.Client.Configs.ConfigurationView("shop", "prod") { Names = ["flags"] };
+        ConfigSubscription[] flags = [one.Subscribe(view), two.Subscribe(view)];
+        await UntilAsync(0);
+        await cluster.UntilAsync(@"(?s)(\bapplied\b.*){2}", "config instances shop/prod");
+        await cluster.RunAsync(4, "There is no configuration 'flags'", "config get shop/prod/flags");
+
+        await cluster.RunAsync(0, "", "flag on shop/prod first --draft");
+        await cluster.RunAsync(0, "", "rollout start shop/prod -m m --bake 1s,manual");
+        await cluster.UntilAsync("(?s)is waiting.*1 of 2", "rollout status shop/prod");
+        await UntilAsync(1);
+
+        await cluster.RunAsync(0, "", $"rollout {command} shop/prod");
+        await UntilAsync(reached);
+
+        Task UntilAsync(int count) =>
+            Wait.UntilAsync(
+                () =>
+                    flags.Count(static flag => flag.Current?.Settings.ContainsKey("first:enabled") == true) == count
+                    && flags.Count(static flag => flag.Current?.Settings.Count == 0) == 2 - count,
+                $"{count} have the flag, and the others have none"
+            );
     }
 
     [Fact]

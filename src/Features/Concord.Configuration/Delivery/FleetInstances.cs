@@ -232,7 +232,8 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         {
             Gone = isWanted =>
                 from one in Gone(isWanted)
-                where one.Status.AppliedRelease > 0
+                // The view before an environment's first flag has no release.
+                where one.Status.AppliedRelease > 0 || one.Status.AppliedVersion.Length > 0
                 select one.Counted(one.Status.Instance.Id) with
                 {
                     End = new(

@@ -1,6 +1,7 @@
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
+using Concord.Shared.Conventions;
 using Concord.Shared.Routing;
 
 namespace Concord.Configuration.Resolution;
@@ -119,7 +120,14 @@ internal static class Existence
     /// </summary>
     /// <param name="isHeld">The caller has followed the view before. If everything was withdrawn since, the caller must
     /// get that as a change, not as an error.</param>
-    public static void RequireView(ConfigState state, ViewKey key, string field, bool isHeld = false)
+    /// <param name="mayLackFlags">The caller is a program. It must be able to be a canary of the first flag.</param>
+    public static void RequireView(
+        ConfigState state,
+        ViewKey key,
+        string field,
+        bool isHeld = false,
+        bool mayLackFlags = false
+    )
     {
         var environment = state.Spelled(key.Application, key.Environment);
         state.Rights.RequireSomeView(key.Application, environment);
@@ -173,7 +181,11 @@ internal static class Existence
         {
             var own = new ConfigPath(key.Application, environment, name, Labels.Empty);
             RequireRightToAsk(state.Rights, own);
-            if (!published.Exists(path => path.Name == name) && !ViewLayers.Of(state, key).IsServedByImports(name))
+            if (
+                !(mayLackFlags && key.Names is [FlagDocuments.Name])
+                && !published.Exists(path => path.Name == name)
+                && !ViewLayers.Of(state, key).IsServedByImports(name)
+            )
             {
                 var names = published.Where(state.Rights.MayRead).Select(static path => path.Name).ToHashSet();
                 var isWithdrawn = heads.Exists(head => head.Path.Name == name);

@@ -2,6 +2,7 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Shared.Conventions;
 
 namespace Concord.Configuration.Resolution;
 
@@ -121,6 +122,23 @@ public sealed class ViewLayers
     internal ViewLayers WithRetry(ConfigState state)
     {
         Retry = _key.Release == 0 ? RetryMarkers.Newest(state, _scopes) : 0;
+        return this;
+    }
+
+    /// <summary>
+    /// Imported flags apply only together with a document of the application. So a program that waits for its first
+    /// flag gets nothing, and needs no right for the imports.
+    /// </summary>
+    internal ViewLayers WithoutUnusedImports()
+    {
+        if (!IsComplete && _key.Names is [FlagDocuments.Name])
+        {
+            _layers.Clear();
+            _problems.Clear();
+            _imports.Clear();
+            _importer = null;
+        }
+
         return this;
     }
 

@@ -32,11 +32,10 @@ internal sealed class ViewResolver(ViewCache cache)
 
     /// <summary>The view for a query. The caller holds a permit.</summary>
     /// <param name="field">The field of the request that errors name.</param>
-    /// <param name="mayBeWithdrawn">A caller that had the view before gets its withdrawal as an empty view.</param>
     /// <exception cref="ConfigException">There is no such view, or the caller may not read it.</exception>
-    public CachedView Get(ConfigState state, ConfigQuery query, string field, bool mayBeWithdrawn = false)
+    public CachedView Get(ConfigState state, ConfigQuery query, string field)
     {
-        Existence.RequireView(state, query.Key, field, mayBeWithdrawn);
+        Existence.RequireView(state, query.Key, field);
         return Resolve(state, new(state, query));
     }
 
@@ -92,6 +91,7 @@ internal sealed class ViewResolver(ViewCache cache)
     /// As <see cref="Get"/>, for a caller without a permit. Of all callers that miss the cache at once, only one takes
     /// a permit and resolves. The view is at least as new as this member's state at the time of the call.
     /// </summary>
+    /// <param name="mayBeWithdrawn">A caller that had the view before gets its withdrawal as an empty view.</param>
     /// <param name="retain">Runs before the permit is released, so that no new view is outside all limits.</param>
     public async ValueTask<T> GetSharedAsync<T>(
         ConfigStore store,
@@ -123,17 +123,19 @@ internal sealed class ViewResolver(ViewCache cache)
 
             try
             {
-                return await store.RunAsync(
-                    WorkClass.ConfigResolve,
-                    state => retain(shared = Get(state, query, field, mayBeWithdrawn)),
-                    cancellation
-                );
+                return await store.RunAsync(WorkClass.ConfigResolve, Follow, cancellation);
             }
             finally
             {
                 _inFlight.TryRemove(KeyValuePair.Create(key, own.Task));
                 own.SetResult(shared);
             }
+        }
+
+        T Follow(ConfigState state)
+        {
+            Existence.RequireView(state, query.Key, field, mayBeWithdrawn, mayLackFlags: query.Instance is not null);
+            return retain(shared = Resolve(state, new(state, query)));
         }
 
         // A release during the wait does not matter. Otherwise frequent releases would starve a slow view's callers.

@@ -88,7 +88,7 @@ public sealed class ViewSelection
     {
         public static Variant Of(ConfigState state, ViewKey key)
         {
-            var layers = ViewLayers.Of(state, key).WithRetry(state);
+            var layers = ViewLayers.Of(state, key).WithoutUnusedImports().WithRetry(state);
             return new(key.With(key.Labels.Only(layers.AskedLabels)), layers);
         }
 
