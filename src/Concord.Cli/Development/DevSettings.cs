@@ -38,17 +38,7 @@ internal sealed class DevSettings(Invocation call, ConfigurationView own, LocalO
     {
         var reader = new Reader(this, own.ToMessage(), PollForm.None);
         await reader.NextAsync(stop);
-        try
-        {
-            await new Reader(this, (own with { Names = [FlagDocuments.Name] }).ToMessage(), PollForm.None).NextAsync(
-                stop
-            );
-        }
-        catch (ConcordServerException none) when (none.Code == "unknown_configuration")
-        {
-            // Many applications have no flags.
-        }
-
+        await new Reader(this, (own with { Names = [FlagDocuments.Name] }).ToMessage(), PollForm.None).NextAsync(stop);
         return reader;
     }
 

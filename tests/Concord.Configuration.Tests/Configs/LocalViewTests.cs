@@ -76,6 +76,17 @@ public sealed class LocalViewTests : IAsyncLifetime
         Assert.Equal(["new.pay"], JsonOf(view).Select(static one => one.Key));
     }
 
+    [Fact]
+    public async Task A_local_flag_ends_with_its_line_although_no_flags_are_published()
+    {
+        await _centre.ReleaseAsync("mail/dev", "Smtp=one");
+
+        var with = (await ReadAsync("flags/pay: on", "", "mail", "flags")).View!;
+        var without = (await ReadAsync("Smtp: two", "", "mail", "flags")).View!;
+
+        Assert.Equal((1, 0), (JsonOf(with).Count, JsonOf(without).Count));
+    }
+
     [Theory]
     [InlineData("", "flags/pay=red", "shop", "The flag 'pay' has no variant 'red'.")]
     [InlineData("", "Pool=1", "shpo", "There is no application 'shpo'.")]

@@ -20,8 +20,6 @@ public sealed record LocalValues(
 {
     private const string FlagPrefix = "flags/";
 
-    internal bool HasFlags => Set.Keys.Concat(FileTree.Children.Select(static one => one.Name)).Any(IsFlag);
-
     /// <summary>The settings of the file. Empty without a file.</summary>
     internal ConfigNode FileLayer() => Group("", FileTree.Children.Where(static one => !IsFlag(one.Name)));
 

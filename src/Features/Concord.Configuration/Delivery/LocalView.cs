@@ -23,16 +23,7 @@ public sealed record LocalView(string Sources, ResolvedView? View)
     internal static LocalView Of(ConfigState now, ViewKey key, LocalValues local, string knownSources)
     {
         var isOnlyFlags = key.Names is [FlagDocuments.Name];
-        if (isOnlyFlags && local.HasFlags)
-        {
-            // A developer tries an application's first flag before it is published.
-            now.Rights.RequireSomeView(key.Application, key.Environment);
-        }
-        else
-        {
-            Existence.RequireView(now, key, "view");
-        }
-
+        Existence.RequireView(now, key, "view", mayLackFlags: true);
         var selection = new ViewSelection(now, new(key));
         selection.Layers.Access.Require(now.Rights);
         var sources = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(selection.Fingerprint)));
