@@ -56,6 +56,7 @@ public sealed class LocalViewTests : IAsyncLifetime
     [InlineData("", "flags/pay=on", true, "blue")]
     [InlineData("flags/pay: true", "flags/pay=off", false, "blue")]
     [InlineData("flags/pay: green", "", true, "green")]
+    [InlineData("flags/pay: {enabled: true}", "", true, "blue")]
     public async Task A_local_flag_has_one_result_for_all_users(string file, string set, bool isOn, string variant)
     {
         var flag = JsonOf((await ReadAsync(file, set, name: "flags")).View!)["Pay"]!;
@@ -95,6 +96,17 @@ public sealed class LocalViewTests : IAsyncLifetime
         var refusal = await Assert.ThrowsAsync<ConfigException>(() => ReadAsync(file, set, application, "flags"));
 
         Assert.StartsWith(message, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_section_of_flags_is_refused_unless_it_overrides_a_setting()
+    {
+        var refusal = await Assert.ThrowsAsync<ConfigException>(() => ReadAsync("flags: {pay: on}", ""));
+        Assert.Contains("'flags/NAME: on'", refusal.Error.Remedy, StringComparison.Ordinal);
+
+        await _centre.ReleaseAsync("mail/dev", "flags.trace=none");
+        var view = (await ReadAsync("flags: {trace: all}", "", "mail")).View!;
+        Assert.Equal("all", view.Settings.Find("flags:trace")?.Value);
     }
 
     [Theory]

@@ -19,9 +19,23 @@ public sealed record LocalValues(
 )
 {
     private const string FlagPrefix = "flags/";
+    private const string Enabled = ":enabled";
 
     /// <summary>The settings of the file. Empty without a file.</summary>
     internal ConfigNode FileLayer() => Group("", FileTree.Children.Where(static one => !IsFlag(one.Name)));
+
+    /// <summary>A section 'flags' is meant as flags, unless the application has such a setting.</summary>
+    internal void RefuseFlagSection(ConfigNode published)
+    {
+        if (FileTree.At("flags") is { IsList: false, Value: null, IsEmpty: false } && published.At("flags") is null)
+        {
+            throw Refusal.Invalid(
+                "The section 'flags' of the local file sets no flags.",
+                "local",
+                "Write one line for each flag, as in 'flags/NAME: on'."
+            );
+        }
+    }
 
     /// <summary>The settings of <see cref="Set"/>. A value without a type takes that of the value below it.</summary>
     /// <param name="below">The view with the file.</param>
@@ -65,8 +79,14 @@ public sealed record LocalValues(
             .Select(static one => KeyValuePair.Create(one.Key, one.Value.Text))
             .Concat(Set.Where(static one => IsFlag(one.Key)));
 
-        // Some formats read a dot in a name as a separator.
-        return Group("", wanted.Select(one => Flag(one.Key[FlagPrefix.Length..].Replace(':', '.'), one.Value)));
+        return Group("", wanted.Select(one => Flag(NameOf(one.Key[FlagPrefix.Length..]), one.Value)));
+
+        // People copy the field from the published flag. Some formats read a dot in a name as a separator.
+        static string NameOf(string key) =>
+            (key.EndsWith(Enabled, StringComparison.OrdinalIgnoreCase) ? key[..^Enabled.Length] : key).Replace(
+                ':',
+                '.'
+            );
 
         ConfigNode Flag(string name, string result)
         {

@@ -33,6 +33,11 @@ public sealed record LocalView(string Sources, ResolvedView? View)
         }
 
         var view = ResolvedView.Of(now, selection);
+        if (key.Names.Contains(ConfigNames.DefaultName))
+        {
+            local.RefuseFlagSection(view.Tree);
+        }
+
         List<(PlannedChange Change, ConfigNode Tree)> layers = [];
         Add("file", local.File?.Format ?? ConfigFormat.Json, Wanted(local.FileLayer()));
         Add("set", ConfigFormat.Json, Wanted(local.SetLayer(view.Tree, view.TypeOf)));
