@@ -103,7 +103,7 @@ internal static class ReviewPrinter
             .Concat([
                 review.Problem,
                 review.Freeze,
-                review.IsRollout ? $"It goes out in steps:  concord rollout status {review.Release} --wait" : null,
+                review.IsRollout ? $"To follow its rollout:  concord rollout status {review.Release} --wait" : null,
                 review.Strategy is { } strategy
                     ? "It is rolled out with the strategy "
                         + $"{RolloutSettingsArguments.Describe(strategy, review.Rollout)}."
