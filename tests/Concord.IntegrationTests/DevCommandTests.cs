@@ -169,6 +169,17 @@ public sealed class DevCommandTests : IAsyncLifetime
         Assert.Contains("other over gRPC: 6", output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task After_a_logout_the_command_says_that_it_must_be_started_again()
+    {
+        var job = _machine.Start($"{Dev} -- sh -c 'echo started; exec sleep 600'");
+        await ShowsAsync(job, "started");
+
+        await _machine.DeveloperAsync("concord logout");
+
+        await ShowsAsync(job, "Then start 'concord dev' again.");
+    }
+
     private static Task<string> ShowsAsync(TestProcess process, string part) =>
         process.WaitForLineAsync(line => line.Contains(part, StringComparison.Ordinal));
 

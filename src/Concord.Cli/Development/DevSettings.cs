@@ -79,6 +79,12 @@ internal sealed class DevSettings(Invocation call, ConfigurationView own, LocalO
             !fault.IsTransient && ErrorReport.Of(fault, call) is { } report
                 ? $"{report.Message} {report.Remedy}".TrimEnd()
                 : "No server answers.";
+        if (fault is ConcordServerException refused && ServerErrors.RefusesToken(refused))
+        {
+            // The command keeps the credentials of its start.
+            text += " Then start 'concord dev' again.";
+        }
+
         if (_told.TryAdd(text, true))
         {
             log.Warn($"The program keeps its settings. {text}");
