@@ -34,7 +34,7 @@ public sealed class RegistryReader(RegistryStore store)
     /// Lists the services whose names begin with a prefix. If a tag is given, a service must have an instance with that
     /// tag.
     /// </summary>
-    /// <param name="withZones">Also lists the zones that have instances or are out of service, and lost services.</param>
+    /// <param name="withZones">Also lists lost services, and the zones that have instances or are out.</param>
     public Task<ServicesPage> ServicesAsync(
         string prefix,
         string tag,

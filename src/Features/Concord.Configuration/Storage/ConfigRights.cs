@@ -69,7 +69,7 @@ public sealed class ConfigRights
             && _rights.Allows(access, range)
         );
 
-    /// <summary>As <see cref="Has"/>, but editing or publishing a part is enough. For pages that offer buttons.</summary>
+    /// <summary>As <see cref="Has"/>, but editing or publishing a part is enough.</summary>
     /// <param name="environment">Null for any environment.</param>
     public bool HasSome(ConfigurationRight right, string application, string? environment)
     {

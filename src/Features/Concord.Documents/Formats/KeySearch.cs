@@ -14,7 +14,7 @@ public static class KeySearch
             && WithColons(key).Contains(WithColons(word.ToString()), StringComparison.OrdinalIgnoreCase)
         );
 
-    /// <summary>True if the key or the value has the word, or if the word is <c>KEY=VALUE</c> and each has its side.</summary>
+    /// <summary>True if the key or the value has the word, or each has its side of <c>KEY=VALUE</c>.</summary>
     public static bool Matches(string key, string value, string word) =>
         Matches(key, word)
         || value.Contains(word, StringComparison.OrdinalIgnoreCase)

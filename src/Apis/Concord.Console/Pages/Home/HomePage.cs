@@ -172,7 +172,7 @@ internal static class HomePage
                 NeedKind.Lost,
                 $"{one.Service} has lost its last instance{(one.Environment.Length > 0 ? $" in {one.Environment}" : "")}",
                 "",
-                Text: "It stopped without a goodbye. This stays until one returns, or somebody on call acknowledges it."
+                Text: "It has expired. This stays until one returns, or somebody on call acknowledges it."
             )
             {
                 Loss = visit.Rights.MayMaintain(one.Service, "") ? one : null,
