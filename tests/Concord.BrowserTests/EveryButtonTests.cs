@@ -23,6 +23,7 @@ public sealed partial class EveryButtonTests : IAsyncLifetime
     /// <summary>A policy with a review, an aborted and a running rollout, drafts and a flag.</summary>
     private static readonly string[] Situation =
     [
+        "config share platform --with orders",
         "flag on orders/prod fast --percent 10",
         "flag on orders/dev fast",
         "config put orders/dev Pool=400",
@@ -219,8 +220,15 @@ public sealed partial class EveryButtonTests : IAsyncLifetime
             _faults.Add($"'{offer.Text}' on {offer.Place}: {answer.Status}");
         }
 
-        // A form without an effect would leave the page as it is.
-        await page.WaitForFunctionAsync($"before => document.querySelector('main') && before != {Shown}", before);
+        try
+        {
+            await page.WaitForFunctionAsync($"before => document.querySelector('main') && before != {Shown}", before);
+        }
+        catch (TimeoutException)
+        {
+            _faults.Add($"'{offer.Text}' on {offer.Place} has no effect.");
+        }
+
         return answer.Status is 200 or 303;
     }
 

@@ -51,11 +51,14 @@ public sealed record EnvironmentHead(
     public static async Task<EnvironmentHead> ReadAsync(Visit visit, bool mayBeMissing = false)
     {
         var (application, environment) = (visit.Route("app"), visit.Route("env"));
-        var connected = await InstancesAsync(visit, application, environment, mayBeMissing);
         var activity = await visit.Overview.GetActivityAsync(
             new() { Application = application, Environment = environment },
             cancellationToken: visit.Aborted
         );
+
+        // An environment whose first release is being rolled out has nothing stable yet.
+        mayBeMissing |= activity.Rollouts.Count > 0;
+        var connected = await InstancesAsync(visit, application, environment, mayBeMissing);
         var listed = await ConfigurationsAsync(visit, application);
         var (all, hasMore) = (listed.Entries, listed.Next.Length > 0);
         var others = all.Select(static one => one.Id.Environment)

@@ -17,17 +17,20 @@ internal static class HistoryPage
     {
         var head = await EnvironmentHead.ReadAsync(visit);
         var before = visit.Number("before");
-        var found = await visit.Configs.ListReleasesAsync(
-            new()
-            {
-                Application = head.Application,
-                Environment = head.Environment,
-                Before = before,
-                Limit = ReleasesPerPage,
-                Inherited = true,
-            },
-            cancellationToken: visit.Aborted
-        );
+        var found =
+            head.Configurations.Count == 0 && head.Release == 0
+                ? new()
+                : await visit.Configs.ListReleasesAsync(
+                    new()
+                    {
+                        Application = head.Application,
+                        Environment = head.Environment,
+                        Before = before,
+                        Limit = ReleasesPerPage,
+                        Inherited = true,
+                    },
+                    cancellationToken: visit.Aborted
+                );
         await visit.ShowAsync<History>(new HistoryModel(head, before, found));
     }
 }
