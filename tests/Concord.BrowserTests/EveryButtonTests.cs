@@ -85,6 +85,9 @@ public sealed partial class EveryButtonTests : IAsyncLifetime
     [GeneratedRegex("(?<==)[^&]*|(?<=releases/)[0-9]+|#.*")]
     private static partial Regex Particulars();
 
+    [GeneratedRegex("(?<=apps/orders/)[a-z]+")]
+    private static partial Regex Environment();
+
     [GeneratedRegex("[0-9]+")]
     private static partial Regex Numbers();
 
@@ -152,7 +155,10 @@ public sealed partial class EveryButtonTests : IAsyncLifetime
             offers.AddRange(
                 buttons.Select(one => new Offer(place, one[0], one[1].Contains("danger", StringComparison.Ordinal)))
             );
-            await TypeAsync(page, static _ => true);
+            if (seen.Add($"fields of {Particulars().Replace(Environment().Replace(place, ""), "")}"))
+            {
+                await TypeAsync(page, static _ => true);
+            }
         }
 
         return

@@ -35,10 +35,11 @@ public sealed class PageFaultsAttribute : BeforeAfterTestAttribute
             }
         };
 
-        // A conflict and a refused input are answers, which the page shows.
+        // A refused input, a conflict and a page that was deleted meanwhile are answers, which the page shows.
         context.Response += (_, answer) =>
         {
-            if (!answer.Request.IsNavigationRequest && answer.Status is >= 400 and not (409 or 422))
+            var isAnswer = answer.Request.ResourceType == "fetch" && answer.Status is 404 or 409 or 422;
+            if (!answer.Request.IsNavigationRequest && answer.Status >= 400 && !isAnswer)
             {
                 found.Enqueue($"{answer.Url}: {answer.Status}");
             }

@@ -139,6 +139,45 @@ public sealed class FormTruthTests : ImpactFleet
     }
 
     [Fact]
+    public async Task An_older_draft_of_a_flag_does_not_turn_it_on_again_and_is_published_only_from_the_changes()
+    {
+        await DoAsync(
+            "config put shop/prod Pool=1",
+            "config publish shop/prod -m first",
+            "flag on shop/prod fast --percent 10",
+            "flag set shop/prod fast --percent 50 --draft",
+            "flag off shop/prod fast"
+        );
+        using var visitor = new Visitor(Server);
+
+        var form = (await visitor.OpenAsync($"{Flag}?name=fast")).Form(Flag);
+
+        Assert.False(((IHtmlInputElement)form["enabled"]!).IsChecked);
+        Assert.Equal("50", ((IHtmlInputElement)form["percent"]!).Value);
+        Assert.Null(form.QuerySelector("[value=publish]"));
+        var changes = await visitor.SubmitAsync(form, "Save as draft", HttpStatusCode.OK, ("enabled", "on"));
+        Assert.Equal("on for 50 % of users", changes.QuerySelector("td.new")!.TextContent);
+    }
+
+    [Theory]
+    [InlineData("on", "review")]
+    [InlineData("off", "emergency")]
+    public async Task Under_a_policy_Enter_skips_it_only_to_turn_a_flag_off(string to, string first)
+    {
+        await DoAsync(
+            "config put shop/prod Pool=1",
+            "config publish shop/prod -m first",
+            "flag on shop/prod fast",
+            "policy set shop/prod --approvals 1"
+        );
+        using var visitor = new Visitor(Server);
+
+        var page = await visitor.OpenAsync($"apps/shop/prod/switch?name=fast&to={to}");
+
+        Assert.Equal(first, page.QuerySelector("main button")!.GetAttribute("value"));
+    }
+
+    [Fact]
     public async Task A_second_attempt_after_an_abort_is_the_same_rollout_and_another_change_is_not()
     {
         await DoAsync(

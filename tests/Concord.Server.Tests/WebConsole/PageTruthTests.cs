@@ -221,6 +221,54 @@ public sealed class PageTruthTests : ImpactFleet
         Assert.Empty(page.QuerySelectorAll("td.new"));
     }
 
+    [Theory]
+    [InlineData("conditions:client_filters:1:name=Microsoft.Targeting")]
+    [InlineData("allocation:seed=other")]
+    public async Task The_keys_of_a_flag_are_open_if_its_sentence_does_not_tell_all(string more)
+    {
+        await DoAsync(
+            "config put shop/prod Pool=1",
+            "config publish shop/prod -m first",
+            "flag on shop/prod fast --percent 10",
+            "flag set shop/prod fast --percent 12 --draft",
+            $"config put shop/prod/flags fast:{more}"
+        );
+        using var visitor = new Visitor(Server);
+
+        Assert.NotNull((await visitor.OpenAsync(Changes)).QuerySelector(".diff td.key details[open]"));
+    }
+
+    [Fact]
+    public async Task A_name_from_before_the_sign_in_does_not_make_an_own_draft_a_colleagues()
+    {
+        await SecureAsync("ed=edit shop");
+        await AsAsync("ed", "config put shop/prod Pool=1 --author laptop");
+        using var editor = await SignInAsync("ed");
+        editor.Cookies.Add(editor.Root, new Cookie("concord-author", "earlier"));
+
+        var review = await editor.SubmitAsync((await editor.OpenAsync(Changes)).Form(Changes), "Request review");
+
+        Assert.Equal("Review 1", review.QuerySelector("h1")!.TextContent);
+    }
+
+    [Fact]
+    public async Task A_role_for_all_needs_a_star()
+    {
+        using var visitor = new Visitor(Server);
+        var form = (await visitor.OpenAsync("access")).Form("access", "[name=role-name]");
+
+        await visitor.SubmitAsync(
+            form,
+            null,
+            HttpStatusCode.UnprocessableEntity,
+            ("role-name", "devs"),
+            ("template", "developer"),
+            ("target", "all")
+        );
+
+        Assert.DoesNotContain("devs", await RunAsync(Server, "role list"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_findings_of_doctor_are_on_a_page_for_root()
     {

@@ -10,7 +10,7 @@ public interface IVisitorRights
     /// <summary>There is an application in which the visitor may save a draft.</summary>
     bool MayEditAnything { get; }
 
-    /// <summary>To edit or publish, a part of the environment is enough.</summary>
+    /// <summary>To read, edit or publish, a part of the environment is enough.</summary>
     /// <param name="environment">Null for any environment.</param>
     bool May(ConfigurationRight right, string application, string? environment);
 

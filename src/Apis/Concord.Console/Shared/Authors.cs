@@ -13,11 +13,13 @@ internal static class Authors
     /// <summary>The API refuses longer names. The memory of a long cookie would not be counted.</summary>
     private const int CharactersMax = 200;
 
-    /// <summary>What the visitor has just typed, or gave earlier.</summary>
+    /// <summary>
+    /// What the visitor has just typed, or gave earlier. A name from before the sign-in would make a user two people.
+    /// </summary>
     public static string Of(Visit visit) =>
-        HttpMethods.IsPost(visit.Http.Request.Method) && visit.Form(Field) is { Length: > 0 } typed
-            ? typed
-            : visit.Http.Request.Cookies[Cookie] ?? "";
+        visit.Visitor.User is not null ? ""
+        : HttpMethods.IsPost(visit.Http.Request.Method) && visit.Form(Field) is { Length: > 0 } typed ? typed
+        : visit.Http.Request.Cookies[Cookie] ?? "";
 
     /// <summary>
     /// The name in a form that was sent. Where people sign in, the server uses the name of the user instead.

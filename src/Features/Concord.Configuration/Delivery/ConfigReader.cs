@@ -1,4 +1,5 @@
 using Concord.Admission;
+using Concord.Configuration.Drafts;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
@@ -116,7 +117,9 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
     public ValueTask<ResolvedView> GetLocalAsync(ConfigQuery query, CancellationToken cancellation) =>
         GetSharedAsync(query, ResumePoint.Nothing, static view => view.Delivered, cancellation);
 
-    /// <summary>The view of a configuration with its draft, and masks. Null without a draft that may be read.</summary>
+    /// <summary>
+    /// The view after publishing a draft, with masks. Null without a draft that may be read and could be published.
+    /// </summary>
     public Task<ResolvedView?> GetDraftedAsync(ConfigPath path, ViewKey key, CancellationToken cancellation) =>
         store.ReadAsync(
             state =>
@@ -127,7 +130,13 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
                     return null;
                 }
 
-                var view = ResolvedView.Of(state.With([new(spelled, draft.Record.Document)]), key);
+                // The draft may be older than a release, such as one that has turned a flag off.
+                if (DraftRebase.Of(state, draft) is not { Collisions.Count: 0 } rebased)
+                {
+                    return null;
+                }
+
+                var view = ResolvedView.Of(state.With([new(spelled, rebased.Document)]), key);
                 view.Access.Require(state.Rights);
                 return view;
             },

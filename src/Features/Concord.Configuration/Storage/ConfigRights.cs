@@ -69,7 +69,7 @@ public sealed class ConfigRights
             && _rights.Allows(access, range)
         );
 
-    /// <summary>As <see cref="Has"/>, but editing or publishing a part is enough.</summary>
+    /// <summary>As <see cref="Has"/>, but reading, editing or publishing a part is enough.</summary>
     /// <param name="environment">Null for any environment.</param>
     public bool HasSome(ConfigurationRight right, string application, string? environment)
     {
@@ -77,6 +77,7 @@ public sealed class ConfigRights
             ? (ConfigKeys.Heads(application), ConfigKeys.Drafts(application))
             : (ConfigKeys.Heads(application, environment), ConfigKeys.Drafts(application, environment));
         return Has(right, application, environment ?? NamePattern.Any)
+            || (right == ConfigurationRight.Read && AllowsSome(Access.Read, heads))
             || (right == ConfigurationRight.Edit && AllowsSome(Access.Write, drafts))
             || (right == ConfigurationRight.Publish && AllowsSome(Access.Write, heads));
     }

@@ -52,6 +52,11 @@ internal static class RolePage
         try
         {
             var (name, target) = (visit.Form("template"), visit.Form("target").Trim());
+            if (target.Equals("all", StringComparison.OrdinalIgnoreCase))
+            {
+                throw AccessForms.Invalid("Write * for all applications, or all/* for one with the name 'all'.");
+            }
+
             return name + target == "" ? ([], []) : RoleTemplate.Named(name).For(target.Length > 0 ? target : "*");
         }
         catch (FormatException error)

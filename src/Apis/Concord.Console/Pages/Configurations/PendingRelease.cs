@@ -53,8 +53,7 @@ public sealed record PendingRelease(
                 Aborted = await AbortedAsync(visit, targets, plan),
             };
         }
-        catch (RpcException e)
-            when (PageProblem.Of(e) is { Kind: ProblemKind.Refused or ProblemKind.NotAllowed } problem)
+        catch (RpcException e) when (PageProblem.Of(e) is { IsUncertain: false } problem)
         {
             var diff = await visit.Configs.DiffAsync(new() { Targets = { targets } }, cancellationToken: visit.Aborted);
             return requirements is { MayPublish: false } && problem.Kind == ProblemKind.NotAllowed

@@ -29,6 +29,9 @@ public sealed record KeyModel(
     /// <summary>Nothing was saved, because the key has a value that the writer had not seen.</summary>
     public bool IsTaken { get; init; }
 
+    /// <summary>Nothing was saved, because somebody has changed the list that the key is in.</summary>
+    public bool HasListMoved { get; init; }
+
     /// <summary>The published secret, if the visitor has asked for it.</summary>
     public string? Revealed { get; init; }
 
@@ -158,6 +161,7 @@ internal static class KeyPage
                 Type = request.ValueTypes.GetValueOrDefault(key),
                 Problem = problem,
                 IsTaken = problem is null,
+                HasListMoved = isInList,
             },
             problem?.Status ?? StatusCodes.Status409Conflict
         );
