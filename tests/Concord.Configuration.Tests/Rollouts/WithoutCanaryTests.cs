@@ -1,12 +1,16 @@
 using Concord.Client;
 using Concord.Client.Subscriptions;
 using Concord.Configuration.Approvals;
+using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Releases.Impacts;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Rollouts;
@@ -139,6 +143,49 @@ public sealed class WithoutCanaryTests
                     && flags.Count(static flag => flag.Current?.Settings.Count == 0) == 2 - count,
                 $"{count} have the flag, and the others have none"
             );
+    }
+
+    [Fact]
+    public async Task Only_a_service_without_flags_follows_an_environment_that_has_never_had_any()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
+        var reader = cluster.Servers.Server(0).Services.GetRequiredService<ConfigReader>();
+        var query = new ConfigQuery(new("shop", "prod", ["flags"], Labels.Empty))
+        {
+            Instance = Concord.Configuration.Resolution.InstanceIdentity.From("one", "one", 0, ""),
+        };
+        var empty = await reader.PollAsync(query, new(ResumePoint.Nothing, TimeSpan.Zero), default);
+
+        foreach (var version in (string[])[empty.Version, empty.TextVersion, empty.TypedVersion])
+        {
+            Assert.Empty((await reader.PollAsync(query, new(new(0, version), TimeSpan.Zero), default)).Settings);
+        }
+
+        var refusal = await Assert.ThrowsAsync<ConfigException>(() =>
+            reader.PollAsync(query, new(new(0, "abc123"), TimeSpan.Zero), default)
+        );
+        Assert.Equal(ConfigErrorCode.UnknownConfiguration, refusal.Error.Code);
+    }
+
+    [Fact]
+    public async Task A_preview_shows_the_imported_flags_that_go_with_the_own_document()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
+        using var folder = new TemporaryDirectory();
+        await cluster.RunAsync(0, "", "flag on shop/prod own");
+        await cluster.RunAsync(0, "", "config put shared/prod/flags other:enabled=true");
+        await cluster.RunAsync(
+            0,
+            "",
+            "config put shop/prod/imports --file",
+            folder.Write("imports.yaml", "- shared/flags")
+        );
+        await cluster.RunAsync(0, "", "config publish --all -m m");
+        var view = new Concord.Client.Configs.ConfigurationView("shop", "prod") { Names = ["flags"] };
+        await using var client = new ConcordClient(TestClients.Options([new(cluster.Servers.ClientUrl(0))]));
+        await client.Subscribe(view).WaitForServerAsync(TestContext.Current.CancellationToken);
+
+        await cluster.RunAsync(0, "other:enabled", "config revert 2 --dry-run -m m");
     }
 
     [Fact]

@@ -404,8 +404,7 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
     {
         try
         {
-            var mayBeWithdrawn = known.Version.Length > 0;
-            return await hub.Resolver.GetSharedAsync(store, query, SubscribeField, mayBeWithdrawn, join, cancellation);
+            return await hub.Resolver.GetSharedAsync(store, query, SubscribeField, known.Version, join, cancellation);
         }
         catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.SecretsUnavailable)
         {

@@ -7,6 +7,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
 using Concord.Mvcc;
+using Concord.Shared.Conventions;
 
 namespace Concord.Configuration.Releases;
 
@@ -148,7 +149,13 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
 
     /// <summary>All stages share the result. Only a change of many megabytes is compared more than once.</summary>
     public ViewEffect EffectOn(ViewKey key) =>
-        _effects.GetValueOrDefault(key) ?? Keep(key, EffectiveDiff.Of(ResolvedView.Of(Baseline, key), ViewAfter(key)));
+        _effects.GetValueOrDefault(key)
+        ?? Keep(
+            key,
+            key.Names is [FlagDocuments.Name]
+                ? EffectiveDiff.Of(DeliveredFlags(Baseline, key), DeliveredFlags(After, key))
+                : EffectiveDiff.Of(ResolvedView.Of(Baseline, key), ViewAfter(key))
+        );
 
     /// <inheritdoc cref="EffectOn(ViewKey)"/>
     public ViewEffect EffectOn(ForeignView document) =>
@@ -201,6 +208,9 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
 
     /// <summary>Tells the publisher something that does not prevent the change.</summary>
     public void Warn(string text) => _warnings.Add(text);
+
+    private static ResolvedView DeliveredFlags(ConfigState state, ViewKey key) =>
+        ResolvedView.Of(state, key, ViewLayers.Of(state, key).WithoutUnusedImports());
 
     private static ViewEffect? UnlessTooLarge(Func<ViewEffect> compare)
     {

@@ -1,7 +1,6 @@
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
-using Concord.Shared.Conventions;
 using Concord.Shared.Routing;
 
 namespace Concord.Configuration.Resolution;
@@ -120,7 +119,7 @@ internal static class Existence
     /// </summary>
     /// <param name="isHeld">The caller has followed the view before. If everything was withdrawn since, the caller must
     /// get that as a change, not as an error.</param>
-    /// <param name="mayLackFlags">The caller is a program. It must be able to be a canary of the first flag.</param>
+    /// <param name="mayLackFlags">A program follows flags, and must be able to be a canary of the first.</param>
     public static void RequireView(
         ConfigState state,
         ViewKey key,
@@ -182,7 +181,7 @@ internal static class Existence
             var own = new ConfigPath(key.Application, environment, name, Labels.Empty);
             RequireRightToAsk(state.Rights, own);
             if (
-                !(mayLackFlags && key.Names is [FlagDocuments.Name])
+                !mayLackFlags
                 && !published.Exists(path => path.Name == name)
                 && !ViewLayers.Of(state, key).IsServedByImports(name)
             )

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Concord.Admission;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
+using Concord.Shared.Conventions;
 
 namespace Concord.Configuration.Resolution;
 
@@ -91,13 +92,13 @@ internal sealed class ViewResolver(ViewCache cache)
     /// As <see cref="Get"/>, for a caller without a permit. Of all callers that miss the cache at once, only one takes
     /// a permit and resolves. The view is at least as new as this member's state at the time of the call.
     /// </summary>
-    /// <param name="mayBeWithdrawn">A caller that had the view before gets its withdrawal as an empty view.</param>
+    /// <param name="known">The version that the caller holds. With one, a withdrawal comes as an empty view.</param>
     /// <param name="retain">Runs before the permit is released, so that no new view is outside all limits.</param>
     public async ValueTask<T> GetSharedAsync<T>(
         ConfigStore store,
         ConfigQuery query,
         string field,
-        bool mayBeWithdrawn,
+        string known,
         Func<CachedView, T> retain,
         CancellationToken cancellation
     )
@@ -134,8 +135,25 @@ internal sealed class ViewResolver(ViewCache cache)
 
         T Follow(ConfigState state)
         {
-            Existence.RequireView(state, query.Key, field, mayBeWithdrawn, mayLackFlags: query.Instance is not null);
-            return retain(shared = Resolve(state, new(state, query)));
+            var (isHeld, mayLackFlags) = (
+                known.Length > 0,
+                query is { Instance: not null, Key.Names: [FlagDocuments.Name] }
+            );
+            Existence.RequireView(state, query.Key, field, isHeld, mayLackFlags);
+            shared = Resolve(state, new(state, query));
+            if (
+                mayLackFlags
+                && isHeld
+                && shared.Delivered is { Settings.Count: 0 } empty
+                && ResolvedView.TextOf(known) != empty.TextVersion
+                && known != empty.TypedVersion
+            )
+            {
+                // A cluster that was rebuilt without its flags must not take away those that a service holds.
+                Existence.RequireView(state, query.Key, field, isHeld);
+            }
+
+            return retain(shared);
         }
 
         // A release during the wait does not matter. Otherwise frequent releases would starve a slow view's callers.
