@@ -14,7 +14,10 @@ internal static class HelpSections
 
     private static readonly Section[] OfRoot =
     [
-        new(Everyday, "login logout whoami context config flag secrets review rollout service run validate plan apply"),
+        new(
+            Everyday,
+            "login logout whoami context config flag secrets review rollout service run dev validate plan apply pull"
+        ),
         new(
             Operating,
             "init doctor status ready version cluster snapshot auth user role session token trust policy audit "

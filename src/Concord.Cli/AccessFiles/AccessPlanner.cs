@@ -1,5 +1,4 @@
 using Concord.Cli.Access;
-using Concord.Cli.Files;
 using Concord.Client;
 using Concord.Client.Approvals;
 using Concord.Client.Configs;

@@ -1,9 +1,7 @@
 using System.Globalization;
 using Concord.Cli.Access;
-using Concord.Cli.Files;
 using Concord.Cli.Kv;
 using Concord.Client.Approvals;
-using Concord.Client.Configs;
 using Concord.Client.Kv;
 using Concord.Configuration.Bulk;
 using Concord.Documents.Formats;

@@ -1,7 +1,6 @@
 using Concord.Configuration.Releases;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
-using Concord.Documents.Model;
 using Concord.Shared.Conventions;
 using Concord.Shared.Routing;
 

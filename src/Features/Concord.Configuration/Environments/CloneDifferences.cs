@@ -110,8 +110,7 @@ internal sealed class CloneDifferences(ConfigState state, ConfigState after, IRe
                     [Harms.Differences],
                     "The clone would get other values than its source: "
                         + $"{string.Join("; ", First(_other, ShownInRefusal))}.",
-                    "'concord config clone --dry-run' lists all differences. "
-                        + "Set these keys in the clone before you publish it."
+                    "--dry-run lists all differences. " + "Set these keys in the clone before you publish it."
                 )
             );
         }
