@@ -59,7 +59,7 @@ public sealed class ChromiumFixture : IAsyncLifetime
         ColorScheme scheme = ColorScheme.Light,
         bool withCodeEditor = false,
         string timeZone = "UTC",
-        bool losesServer = false
+        bool expectsFailures = false
     )
     {
         Assert.SkipWhen(_browser is null, "There is no Chromium: install it, or set CONCORD_CHROMIUM to its path.");
@@ -76,10 +76,12 @@ public sealed class ChromiumFixture : IAsyncLifetime
         if (!withCodeEditor)
         {
             // Tests can fill the plain field, and it loads much faster.
-            await context.AddInitScriptAsync("location.host && localStorage.setItem('concord editor', 'plain')");
+            await context.AddInitScriptAsync(
+                "location.protocol == 'http:' && localStorage.setItem('concord editor', 'plain')"
+            );
         }
 
-        PageFaultsAttribute.Watch(context, losesServer);
+        PageFaultsAttribute.Watch(context, expectsFailures);
         context.SetDefaultTimeout(PatienceMs);
         Assertions.SetDefaultExpectTimeout(PatienceMs);
         return await context.NewPageAsync();

@@ -69,7 +69,7 @@ public sealed partial class EveryButtonTests : IAsyncLifetime
         }
 
         Assert.True(_faults.Count == 0, string.Join('\n', _faults));
-        Assert.Superset(JobOf(template).ToHashSet(), pressed.ToHashSet());
+        Assert.True(JobOf(template).All(pressed.Contains), $"Only these have worked: {string.Join(", ", pressed)}");
     }
 
     private static string[] JobOf(string template) =>
@@ -77,7 +77,7 @@ public sealed partial class EveryButtonTests : IAsyncLifetime
         {
             "developer" => ["Save draft", "Request review", "Edit and retry"],
             "approver" => ["Approve", "Pause", "Acknowledge"],
-            "on-call" => ["Take out of service", "Abort", "Skip the policies and publish"],
+            "on-call" => ["Take out of service", "Abort", "Turn off now"],
             _ => ["Drain"],
         };
 
@@ -157,7 +157,7 @@ public sealed partial class EveryButtonTests : IAsyncLifetime
             );
             if (seen.Add($"fields of {Particulars().Replace(Environment().Replace(place, ""), "")}"))
             {
-                await TypeAsync(page, static _ => true);
+                await TypeAsync(page, -1);
             }
         }
 
@@ -169,18 +169,23 @@ public sealed partial class EveryButtonTests : IAsyncLifetime
         ];
     }
 
-    private static async Task TypeAsync(IPage page, Func<string[], bool> isWanted)
+    /// <param name="button">Only what this button needs is filled in. With -1, every field is.</param>
+    private static async Task TypeAsync(IPage page, int button)
     {
         await page.EvaluateAsync(OpenDetails);
         var fields = await page.Locator(Fields)
             .EvaluateAllAsync<string[][]>(
                 """
-                all => all.map(one =>
-                    [one.name, one.type, one.required || one.form.method == 'get', one.value, one.checkVisibility()]
-                        .map(String))
-                """
+                (all, [buttons, at]) => {
+                    const form = document.querySelectorAll(buttons)[at]?.form;
+                    const isUsual = one => ["reason", "comment", "value", "description", "user"].includes(one.name);
+                    const isNeeded = one => one.form === form && (isUsual(one) || (one.required && !one.value));
+                    return all.map(one => one.checkVisibility() && (at < 0 || isNeeded(one)) ? [one.name, one.type] : []);
+                }
+                """,
+                new object[] { Buttons, button }
             );
-        foreach (var (at, field) in fields.Index().Where(one => one.Item[4] == "true" && isWanted(one.Item)))
+        foreach (var (at, field) in fields.Index().Where(static one => one.Item.Length > 0))
         {
             var text = field switch
             {
@@ -210,11 +215,16 @@ public sealed partial class EveryButtonTests : IAsyncLifetime
             return false;
         }
 
-        await TypeAsync(page, static field =>
-            field is [_, _, "true", "", _] or ["reason" or "comment" or "value" or "description", ..]
-        );
+        await TypeAsync(page, at);
+        await page.EvaluateAsync("document.querySelectorAll('label.confirm input').forEach(one => one.checked = true)");
         var before = await page.EvaluateAsync<string>(Shown);
         var button = page.Locator(Buttons).Nth(at);
+        if (!await button.EvaluateAsync<bool>("one => one.formNoValidate || one.form.checkValidity()"))
+        {
+            _faults.Add($"'{offer.Text}' on {offer.Place}: the browser refuses the form.");
+            return false;
+        }
+
         var isPost = await button.EvaluateAsync<bool>("one => one.form.method == 'post'");
         var answer = await page.RunAndWaitForResponseAsync(
             () => button.ClickAsync(),

@@ -51,7 +51,7 @@ public sealed class FilterAndEnterTests(ConsoleFixture console) : IClassFixture<
     [Fact]
     public async Task A_page_says_that_it_could_not_be_updated_until_it_can()
     {
-        var page = await console.Chromium.OpenAsync(console.Address, losesServer: true);
+        var page = await console.Chromium.OpenAsync(console.Address, expectsFailures: true);
         await page.GotoAsync("apps");
         await page.RouteAsync("**/apps?q=*", static route => route.FulfillAsync(new() { Status = 500 }));
 

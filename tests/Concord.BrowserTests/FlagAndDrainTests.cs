@@ -66,7 +66,7 @@ public sealed class FlagAndDrainTests(ConsoleFixture console) : IClassFixture<Co
         await page.GetByLabel("Turn new-checkout off").ClickAsync();
         await page.Locator("#reason").FillAsync("Too slow");
         await PressAsync(page, "Request review");
-        await Expect(page.Locator("main")).ToContainTextAsync("new-checkout:enabled");
+        await Expect(page.Locator("main")).ToContainTextAsync("enabled: true → false");
         Assert.True(
             (await client.Flags.ListFlagsAsync(new() { Id = Prod.ToMessage() }, cancellationToken: Stop))
                 .Flags[0]

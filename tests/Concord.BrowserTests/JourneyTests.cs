@@ -164,7 +164,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
     public async Task Text_sent_to_a_silent_server_is_there_when_the_server_answers_again()
     {
         const string Place = "apps/silent/dev/documents/application/edit";
-        var page = await console.Chromium.OpenAsync(console.Address);
+        var page = await console.Chromium.OpenAsync(console.Address, expectsFailures: true);
         await page.GotoAsync(Place);
         await page.Locator("#text").FillAsync("a: 1\n");
         await page.RouteAsync("**/edit", static route => route.AbortAsync());

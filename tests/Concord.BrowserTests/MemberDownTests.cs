@@ -50,7 +50,10 @@ public sealed class MemberDownTests : IAsyncLifetime
     [Fact]
     public async Task An_open_page_tells_who_is_gone_also_when_it_is_its_own_server()
     {
-        var page = await _chromium.OpenAsync(_members[0].ClientUrls[0].GetLeftPart(UriPartial.Authority));
+        var page = await _chromium.OpenAsync(
+            _members[0].ClientUrls[0].GetLeftPart(UriPartial.Authority),
+            expectsFailures: true
+        );
         await page.GotoAsync("");
         await Expect(page.Locator("#now")).ToContainTextAsync("Nothing needs attention");
 

@@ -16,12 +16,12 @@ public sealed class PageFaultsAttribute : BeforeAfterTestAttribute
     /// <summary>The faults of the running test so far.</summary>
     internal static ConcurrentQueue<string> Found => ByTest.GetOrAdd(TestContext.Current.Test!.UniqueID, _ => []);
 
-    /// <param name="losesServer">The test stops a server or ends a session, so requests may fail.</param>
-    internal static void Watch(IBrowserContext context, bool losesServer)
+    /// <param name="expectsFailures">The test stops a server, ends a session or lacks a right on purpose.</param>
+    internal static void Watch(IBrowserContext context, bool expectsFailures)
     {
         var found = Found;
         context.WebError += (_, error) => found.Enqueue($"A script has failed: {error.Error}");
-        if (losesServer)
+        if (expectsFailures)
         {
             return;
         }

@@ -124,7 +124,10 @@ public sealed partial class SignInTests : IAsyncLifetime
 
     private async Task<IPage> OpenAsync(string place)
     {
-        var page = await _chromium.OpenAsync(_server!.ClientUrls[0].GetLeftPart(UriPartial.Authority));
+        var page = await _chromium.OpenAsync(
+            _server!.ClientUrls[0].GetLeftPart(UriPartial.Authority),
+            expectsFailures: true
+        );
         await page.GotoAsync(place);
         await SignInAsync(page);
         return page;

@@ -321,6 +321,12 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
 
         RegistryPlan? Plan(RegistryState state)
         {
+            if (dryRun && enabled && state.Rights.MayMaintain(service, id))
+            {
+                warning = DrainPlanner.Warning(state, RegistryPlanner.Require(state, service, id, 0));
+                return null;
+            }
+
             var plan = enabled
                 ? RegistryPlanner.SetState(state, service, id, 0, InstanceState.Draining, Fit(reason), Now)
                 : DrainPlanner.Undo(state, service, id, Now);
@@ -492,14 +498,6 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
             cancellation,
             RegistryAudit.Maintenance("instance", $"{service}/{id}", enabled, reason, author)
         );
-    }
-
-    /// <summary>What it would mean for callers to take an instance out of service. It writes nothing.</summary>
-    public async Task<string> MaintenanceWarningAsync(string service, string id, CancellationToken cancellation)
-    {
-        var state = await store.ReadAsync(cancellation);
-        state.Rights.RequireMaintain(service, id);
-        return state.Instance(service, id) is { } known ? DrainPlanner.Warning(state, known) : "";
     }
 
     public Task<long?> AcknowledgeAsync(LostService lost, CancellationToken cancellation) =>

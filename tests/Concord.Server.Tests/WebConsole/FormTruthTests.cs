@@ -155,8 +155,65 @@ public sealed class FormTruthTests : ImpactFleet
         Assert.False(((IHtmlInputElement)form["enabled"]!).IsChecked);
         Assert.Equal("50", ((IHtmlInputElement)form["percent"]!).Value);
         Assert.Null(form.QuerySelector("[value=publish]"));
-        var changes = await visitor.SubmitAsync(form, "Save as draft", HttpStatusCode.OK, ("enabled", "on"));
-        Assert.Equal("on for 50 % of users", changes.QuerySelector("td.new")!.TextContent);
+        await visitor.SubmitAsync(form, "Save as draft", HttpStatusCode.OK, ("enabled", "on"));
+        Assert.Equal(
+            "draft fast will be on for 50 % of users.",
+            (await visitor.OpenAsync("apps/shop/prod/flags")).QuerySelector(".drafted-flag")!.TextContent
+        );
+    }
+
+    [Fact]
+    public async Task The_form_of_a_flag_neither_replaces_a_draft_that_it_has_not_shown_nor_publishes_one()
+    {
+        await DoAsync(
+            "config put shop/prod Pool=1",
+            "config publish shop/prod -m first",
+            "flag on shop/prod fast --percent 10"
+        );
+        using var visitor = new Visitor(Server);
+        var stale = (await visitor.OpenAsync($"{Flag}?name=fast")).Form(Flag);
+        await DoAsync("flag set shop/prod fast --percent 50 --draft");
+
+        var refused = await visitor.SubmitAsync(
+            stale,
+            "Save as draft",
+            HttpStatusCode.UnprocessableEntity,
+            ("owner", "ann")
+        );
+        await visitor.SubmitAsync(refused.Form(Flag), "Save as draft", HttpStatusCode.UnprocessableEntity);
+        await visitor.SubmitAsync(
+            stale,
+            "Publish to prod",
+            HttpStatusCode.UnprocessableEntity,
+            ("drafted", "yes"),
+            ("percent", "50")
+        );
+
+        var list = await visitor.OpenAsync("apps/shop/prod/flags");
+        Assert.Equal("draft fast will be on for 50 % of users.", list.QuerySelector(".drafted-flag")!.TextContent);
+        Assert.Equal("on for 10 % of users", list.QuerySelector("td.text span")!.TextContent);
+    }
+
+    [Fact]
+    public async Task The_review_of_a_second_attempt_offers_the_same_rollout()
+    {
+        await DoAsync(
+            "config put shop/prod Pool=1",
+            "config publish shop/prod -m first",
+            "config put shop/prod Pool=400",
+            "rollout start shop/prod -m Larger --steps 20,100",
+            "rollout abort 2",
+            "config put shop/prod Pool=400",
+            "review request shop/prod -m Again"
+        );
+        using var visitor = new Visitor(Server);
+
+        await visitor.SubmitAsync(
+            (await visitor.OpenAsync("reviews/1")).Form("reviews/1", "[name=strategy]"),
+            "Publish"
+        );
+
+        Assert.Equal(["20%", "100%"], Server.Services.GetRequiredService<ConfigStore>().State().Rollout(4)!.Plan.Steps);
     }
 
     [Theory]

@@ -32,22 +32,23 @@ public sealed class GuardTests : ImpactFleet
     }
 
     [Fact]
-    public async Task The_dry_run_of_a_maintenance_needs_the_same_right_as_the_maintenance()
+    public async Task The_dry_run_of_a_drain_needs_the_right_to_drain_or_to_maintain()
     {
         await DoAsync("service register stock --id live --address http://127.0.0.1:1");
         var registry = await RegistryOfWatcherAsync();
-        var request = new V1.SetMaintenanceRequest
+        var request = new V1.SetDrainRequest
         {
-            Instance = new() { Service = "stock", Id = "live" },
+            Service = "stock",
+            Id = "live",
             Enabled = true,
             DryRun = true,
         };
 
         var refusal = await Assert.ThrowsAsync<ConcordServerException>(async () =>
-            await registry.SetMaintenanceAsync(request)
+            await registry.SetDrainAsync(request)
         );
 
-        Assert.Contains("watcher may not maintain stock/", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("watcher may not register stock/", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

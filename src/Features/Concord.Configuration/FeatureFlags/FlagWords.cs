@@ -1,4 +1,3 @@
-using Concord.Configuration.Overview;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -14,6 +13,9 @@ namespace Concord.Configuration.FeatureFlags;
 /// </summary>
 internal sealed record FlagWords(IReadOnlyList<ViewAccess> Access, IReadOnlyList<FlagDifference> Flags)
 {
+    /// <summary>Each changed key repeats the words. A flag with longer ones is shown by its keys.</summary>
+    private const int CharactersMax = 1_000;
+
     /// <param name="sides">The states before and after the change.</param>
     public static FlagWords Of(Func<(ConfigState, ConfigState)> sides, ViewKey view, IEnumerable<string> keys)
     {
@@ -26,7 +28,7 @@ internal sealed record FlagWords(IReadOnlyList<ViewAccess> Access, IReadOnlyList
                 from name in keys.Select(static key => FlagDocuments.EntryOf(key)).Distinct(KeyText.Identity)
                 let words = FlagSummary.Difference(sets[0].Find(name), sets[1].Find(name))
                 where words.Before != words.After
-                select new FlagDifference(name, OverviewFields.Cut(words.Before), OverviewFields.Cut(words.After));
+                select new FlagDifference(name, words.Before, words.After);
             return new([.. views.OfType<ResolvedView>().Select(static one => one.Access)], [.. flags]);
         }
         catch (ConfigException)
@@ -57,7 +59,10 @@ internal sealed record FlagWords(IReadOnlyList<ViewAccess> Access, IReadOnlyList
             foreach (var flag in words.Access.All(one => one.IsGrantedTo(rights)) ? words.Flags : [])
             {
                 // Keys that different people have drafted are chosen one by one, so no sentence stands for them all.
-                if (byFlag[flag.Name].DistinctBy(DraftOf).Count() == 1)
+                if (
+                    byFlag[flag.Name].DistinctBy(DraftOf).Count() == 1
+                    && flag.Before.Length + flag.After.Length <= CharactersMax
+                )
                 {
                     byFlag[flag.Name].ToList().ForEach(one => described[one] = flag);
                 }

@@ -21,8 +21,8 @@ internal sealed record FlagDigest(IReadOnlyList<ViewAccess> Access, IReadOnlyLis
         {
             Id = Messages.Id(path),
             Name = one.Name,
-            Before = one.Before,
-            After = one.After,
+            Before = OverviewFields.Cut(one.Before),
+            After = OverviewFields.Cut(one.After),
         });
         return new(words.Access, [.. texts]);
     }

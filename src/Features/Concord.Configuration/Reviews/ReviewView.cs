@@ -201,7 +201,7 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
         try
         {
             var (unrestricted, confirmed) = (
-                state.WithRights(ConfigRights.Everything),
+                state.WithRights(state.Rights.Unrestricted()),
                 Confirmed.With(record.Confirmed)
             );
             var change =

@@ -302,6 +302,9 @@ public sealed class ConfigRights
         );
     }
 
+    /// <summary>For planning what the caller may only ask for. Authors are still compared with the user.</summary>
+    internal ConfigRights Unrestricted() => new(AccessRights.Everything, _user, new Shares([]));
+
     /// <summary>The same permissions with other shares, for a preview.</summary>
     internal ConfigRights With(Shares shares) => new(_rights, _user, shares);
 

@@ -142,16 +142,6 @@ internal sealed class RegistryService(
     )
     {
         var writer = Writer(context);
-        if (request.DryRun)
-        {
-            return new()
-            {
-                Warning = request is { Enabled: true, Instance: { } one }
-                    ? await writer.MaintenanceWarningAsync(Service(one.Service), Id(one.Id), context.CancellationToken)
-                    : "",
-            };
-        }
-
         var revision = request.TargetCase switch
         {
             SetMaintenanceRequest.TargetOneofCase.Instance => await writer.MaintainAsync(

@@ -75,7 +75,12 @@ public sealed record PendingRelease(
             : throw new RpcException(new(StatusCode.InvalidArgument, "The form does not name its changes."));
     }
 
-    private static async Task<RolloutStatus?> AbortedAsync(Visit visit, Target[] targets, PublishResponse plan)
+    /// <inheritdoc cref="Aborted"/>
+    internal static async Task<RolloutStatus?> AbortedAsync(
+        Visit visit,
+        IEnumerable<Target> targets,
+        PublishResponse plan
+    )
     {
         var rollouts = new Protocol.V1.Rollouts.RolloutsClient(visit.Api);
         foreach (var target in targets)

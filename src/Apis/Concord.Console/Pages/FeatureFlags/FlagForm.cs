@@ -1,12 +1,17 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
+using Google.Protobuf;
+using Grpc.Core;
 
 namespace Concord.WebConsole.Pages.FeatureFlags;
 
 /// <summary>Reads the form of a flag. The server checks the values.</summary>
 internal static class FlagForm
 {
+    public const string ShownField = "shown";
+
     /// <param name="present">The flag that the form has shown.</param>
     public static FlagInfo Read(Visit visit, FlagInfo present)
     {
@@ -53,6 +58,30 @@ internal static class FlagForm
                 );
 
         IEnumerable<string> Column(string name) => visit.Http.Request.Form[name].OfType<string>();
+    }
+
+    /// <summary>Identifies a flag as the form shows it, with its draft.</summary>
+    public static string Mark(FlagInfo shown) => Convert.ToHexStringLower(SHA256.HashData(shown.ToByteArray()));
+
+    /// <summary>
+    /// Fields are compared with the present flag, so that must be the one that was shown. A draft may also have rules
+    /// that the form lacks, so the form cannot publish it.
+    /// </summary>
+    /// <exception cref="RpcException">Saving would drop a part of a draft.</exception>
+    public static void RequireShown(Visit visit, FlagInfo present, bool isDraft)
+    {
+        var hasShownDraft = visit.Form("drafted").Length > 0;
+        if (isDraft ? (hasShownDraft || present.IsDrafted) && visit.Form(ShownField) != Mark(present) : hasShownDraft)
+        {
+            throw new RpcException(
+                new(
+                    StatusCode.Aborted,
+                    isDraft
+                        ? "Somebody has changed this flag or its draft since you opened the page. Open it again."
+                        : "Publish a drafted flag on the tab Changes."
+                )
+            );
+        }
     }
 
     /// <summary>Only changed fields are written, so the others keep their text and what they inherit.</summary>

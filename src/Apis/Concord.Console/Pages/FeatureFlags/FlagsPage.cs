@@ -107,6 +107,8 @@ internal static class FlagsPage
                 throw new RpcException(new(StatusCode.InvalidArgument, $"There is a flag '{present.Name}' already."));
             }
 
+            FlagForm.RequireShown(visit, present, isDraft: action is "draft" or "delete-draft");
+
             // Turning a flag on needs the audience that the page has shown. Turning it off must always work.
             var seen = action == "off" ? "" : wanted.Version;
             wanted = action is "on" or "off" ? new(present) { Enabled = action == "on" } : wanted;

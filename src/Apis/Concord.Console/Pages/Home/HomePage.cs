@@ -170,7 +170,7 @@ internal static class HomePage
         Need Lost(LostService one) =>
             new(
                 NeedKind.Lost,
-                $"{one.Service} has lost its last instance{(one.Environment.Length > 0 ? $" in {one.Environment}" : "")}",
+                $"{one.Service} has lost its last instance{In(one.Environment)}",
                 "",
                 Text: "It has expired. This stays until one returns, or somebody on call acknowledges it."
             )
@@ -178,10 +178,12 @@ internal static class HomePage
                 Loss = visit.Rights.MayMaintain(one.Service, "") ? one : null,
             };
 
+        static string In(string environment) => environment.Length > 0 ? $" in {environment}" : "";
+
         static Need Down(ServiceSummary one, string environment) =>
             new(
                 NeedKind.Service,
-                $"{one.Name} has no healthy instance{(environment.Length > 0 ? $" in {environment}" : "")}",
+                $"{one.Name} has no healthy instance{In(environment)}",
                 Link.Service(one.Name),
                 Text: one.Total == 1
                     ? "Its only instance is not healthy."

@@ -15,6 +15,9 @@ public sealed record ReviewModel(ReviewReport Report, PageProblem? Problem, stri
     /// <summary>The keys that a rejected review still marks in the drafts.</summary>
     public IReadOnlyList<KeyChange> Left { get; init; } = [];
 
+    /// <inheritdoc cref="Configurations.PendingRelease.Aborted"/>
+    public RolloutStatus? Aborted { get; init; }
+
     /// <summary>The environments of its targets that the visitor may see.</summary>
     public IEnumerable<Target> Places =>
         Report
@@ -53,6 +56,17 @@ internal static class ReviewsPage
     private static async Task ShowAsync(Visit visit, PageProblem? problem, string comment)
     {
         var model = new ReviewModel(await ReadAsync(visit), problem, comment);
+        if (
+            model.Report is
+            { Change: { } change, Review: { RollbackTo: 0, Requirements: { MayPublish: true, Strategy: "" } } }
+        )
+        {
+            model = model with
+            {
+                Aborted = await Configurations.PendingRelease.AbortedAsync(visit, model.Places, change),
+            };
+        }
+
         await visit.ShowAsync<ReviewView>(
             model.Report.Review is { State: "rejected", RollbackTo: 0 }
                 ? model with

@@ -83,15 +83,18 @@ internal static class InstancePage
 
             switch (visit.Form("do"))
             {
-                case "out" when await MaintainAsync(dryRun: true) is { Warning: { Length: > 0 } warning }:
-                    await visit.ShowAsync<Instance>(present with { Reason = reason, Warning = ("out", warning) });
+                case "out" or "drain" when await DrainAsync(dryRun: true) is { Warning: { Length: > 0 } warning }:
+                    await visit.ShowAsync<Instance>(
+                        present with
+                        {
+                            Reason = reason,
+                            Warning = (visit.Form("do"), warning),
+                        }
+                    );
                     return;
                 case "out" or "out-anyway" or "back":
-                    await MaintainAsync(dryRun: false);
+                    await MaintainAsync();
                     break;
-                case "drain" when await DrainAsync(dryRun: true) is { Warning: { Length: > 0 } warning }:
-                    await visit.ShowAsync<Instance>(present with { Reason = reason, Warning = ("drain", warning) });
-                    return;
                 case "drain" or "drain-anyway" or "undrain":
                     await DrainAsync(dryRun: false);
                     break;
@@ -127,7 +130,7 @@ internal static class InstancePage
             );
         }
 
-        AsyncUnaryCall<SetMaintenanceResponse> MaintainAsync(bool dryRun) =>
+        AsyncUnaryCall<SetMaintenanceResponse> MaintainAsync() =>
             client.SetMaintenanceAsync(
                 new()
                 {
@@ -135,7 +138,6 @@ internal static class InstancePage
                     Enabled = visit.Form("do") != "back",
                     Reason = reason,
                     Author = author,
-                    DryRun = dryRun,
                 },
                 cancellationToken: visit.Aborted
             );
