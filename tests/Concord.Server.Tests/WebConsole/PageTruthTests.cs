@@ -7,6 +7,8 @@ using Concord.Mvcc;
 using Concord.Store;
 using Concord.Tests.Client;
 using Concord.Tests.Impacts;
+using Concord.WebConsole.Pages.Services;
+using Grpc.Net.Client;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.WebConsole;
@@ -72,18 +74,15 @@ public sealed class PageTruthTests : ImpactFleet
         );
         Assert.Contains("otto", await RunAsync(Server, "audit list --action instance.drain"), StringComparison.Ordinal);
 
-        using var http = new HttpClient { BaseAddress = Server.ClientUrls[0] };
+        using var channel = GrpcChannel.ForAddress(Server.ClientUrls[0]);
+        var registry = new Protocol.V1.Registry.RegistryClient(channel);
         foreach (var line in (string[])["service maintenance --zone eu", "service maintenance stock b"])
         {
             var before = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
             await DoAsync(line);
 
-            var listed = await http.GetStringAsync("v1/services/stock/instances/b");
-            Assert.InRange(
-                ((DateTimeOffset)JsonNode.Parse(listed)!["stateSince"]!).ToUnixTimeMilliseconds(),
-                before,
-                long.MaxValue
-            );
+            var listed = await registry.ListServiceInstancesAsync(new() { Filter = new() { Service = "stock" } });
+            Assert.InRange(ServicePage.SinceUnixMs(listed.Instances[^1]), before, long.MaxValue);
         }
 
         // Only the zone can be put back.

@@ -29,8 +29,6 @@ public sealed record RegistryInstance(
     /// <summary>0 if the instance is in service, or if the time is not known.</summary>
     public long MaintenanceSinceUnixMs { get; init; }
 
-    public long StateSinceUnixMs => MaintenanceSinceUnixMs > 0 ? MaintenanceSinceUnixMs : Record.StateSinceUnixMs;
-
     public InstanceState State => Maintenance is null ? Record.State : InstanceState.Maintenance;
 
     /// <summary>Empty if the instance serves all environments.</summary>

@@ -36,7 +36,8 @@ public static class RegistryMessages
             Check = Check(instance.Record.FirstCheck),
             Revision = instance.Revision,
             RegisteredUnixMs = instance.Record.RegisteredUnixMs,
-            StateSinceUnixMs = instance.StateSinceUnixMs,
+            StateSinceUnixMs = instance.Record.StateSinceUnixMs,
+            MaintenanceSinceUnixMs = instance.MaintenanceSinceUnixMs,
             Held = instance.IsHeld,
             Node = instance.Record.Node ?? "",
         };

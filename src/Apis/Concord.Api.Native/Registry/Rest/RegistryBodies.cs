@@ -168,7 +168,7 @@ internal sealed record ServiceInstanceBody(
             CheckBody.Of(one.Record.FirstCheck),
             one.Revision,
             DateTimeOffset.FromUnixTimeMilliseconds(one.Record.RegisteredUnixMs),
-            DateTimeOffset.FromUnixTimeMilliseconds(one.StateSinceUnixMs),
+            DateTimeOffset.FromUnixTimeMilliseconds(one.Record.StateSinceUnixMs),
             one.IsHeld,
             one.Record.Node,
             one.Record.Environment

@@ -46,7 +46,7 @@ internal static class FlagForm
             DefaultVariant = visit.Form("default").Trim(),
         };
 
-        // As for 'concord flag on --users', the first users or groups limit a flag to them.
+        // As on the command line, the first users or groups limit a flag to them.
         flag.Percent = Number(visit.Form("percent"), flag.Users.Count + flag.Groups.Count > 0 ? 0 : 100);
         return flag;
 

@@ -75,7 +75,7 @@ internal static class ServicePage
             Id = one.Id,
             State = one.State,
             Reason = one.Reason,
-            StateSinceUnixMs = one.StateSinceUnixMs,
+            StateSinceUnixMs = SinceUnixMs(one),
             Environment = one.Environment,
             Zone = one.Zone,
             Version = one.Version,
@@ -96,6 +96,10 @@ internal static class ServicePage
             .. one.Tags,
             .. one.Endpoints.Select(Address),
         ];
+
+    /// <summary>Since when the instance has the state that pages show.</summary>
+    public static long SinceUnixMs(ServiceInstance one) =>
+        one.MaintenanceSinceUnixMs > 0 ? one.MaintenanceSinceUnixMs : one.StateSinceUnixMs;
 
     public static string Address(ServiceEndpoint one) =>
         $"{one.Scheme}://{(one.Host.Contains(':', StringComparison.Ordinal) ? $"[{one.Host}]" : one.Host)}"
