@@ -22,7 +22,7 @@ public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixt
         await page.GetByRole(AriaRole.Button, new() { Name = "Save draft" }).ClickAsync();
         await page.GetByRole(AriaRole.Link, new() { Name = "Review and publish" }).ClickAsync();
         await page.Locator("#message").FillAsync("Autumn sale");
-        await ShootAsync(page, "changes", 1040);
+        await ShootAsync(page, "changes", 1120);
         await page.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
         await Expect(page.Locator("#instances")).ToContainTextAsync("1 instance up to date");
         await page.GotoAsync("apps/orders/dev");
