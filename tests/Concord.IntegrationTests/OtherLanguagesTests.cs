@@ -52,7 +52,9 @@ public sealed class OtherLanguagesTests
             [Repository.PathOf(script)],
             new Dictionary<string, string> { ["BUILD"] = Built.Configuration }
         );
-        await process.WaitForExitAsync(TimeSpan.FromMinutes(15));
+
+        // It takes seven minutes on two idle cores. The tier's own limit would stop all other tests too.
+        await process.WaitForExitAsync(TimeSpan.FromMinutes(28));
 
         Assert.True(process.ExitCode == 0, process.Output);
         Assert.SkipWhen(missing.Length > 0, $"passed for {string.Join(' ', languages)}; {string.Join("; ", missing)}");

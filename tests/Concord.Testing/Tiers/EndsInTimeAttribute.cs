@@ -56,6 +56,6 @@ public sealed class EndsInTimeAttribute : BeforeAfterTestAttribute
             return TimeSpan.FromHours(12);
         }
 
-        return TimeSpan.FromMinutes(Tier.IsDefault(test) ? 1 : 15);
+        return TimeSpan.FromMinutes(Tier.IsDefault(test) ? 1 : 30);
     }
 }
