@@ -105,6 +105,9 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
     /// <returns>The longest time until this method must be called again.</returns>
     protected abstract TimeSpan TakeDue_NeedsGate(List<TRequest> due);
 
+    /// <summary>Adds the requests that the server must get before the client ends its side of the stream.</summary>
+    protected virtual void TakeLast_NeedsGate(List<TRequest> due) { }
+
     /// <summary>How long the server may take for its next answer; infinite if none is expected.</summary>
     protected abstract TimeSpan SilenceLimit_NeedsGate();
 
@@ -342,13 +345,7 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
                     }
                 }
 
-                for (var i = 0; i < due.Count; i++)
-                {
-                    // Requests that are due together are flushed together.
-                    stream.WriteOptions = i < due.Count - 1 ? Buffered : null;
-                    await stream.WriteAsync(due[i], end.Token).ConfigureAwait(false);
-                }
-
+                await SendAsync(stream, due, end.Token).ConfigureAwait(false);
                 due.Clear();
             } while (
                 await _wake.Reader.WaitToReadAsync(waiting.Token).ConfigureAwait(false) && _wake.Reader.TryRead(out _)
@@ -356,7 +353,7 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested && !end.IsCancellationRequested)
         {
-            await FarewellAsync(stream).ConfigureAwait(false);
+            await FarewellAsync(stream, end.Token).ConfigureAwait(false);
         }
         catch (Exception error) when (end.IsCancellationRequested || error is RpcException or InvalidOperationException)
         {
@@ -369,10 +366,27 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
         }
     }
 
-    private static async Task FarewellAsync(IClientStreamWriter<TRequest> stream)
+    /// <summary>Requests that are due together are flushed together.</summary>
+    private static async Task SendAsync(IClientStreamWriter<TRequest> stream, List<TRequest> due, CancellationToken end)
     {
+        for (var i = 0; i < due.Count; i++)
+        {
+            stream.WriteOptions = i < due.Count - 1 ? Buffered : null;
+            await stream.WriteAsync(due[i], end).ConfigureAwait(false);
+        }
+    }
+
+    private async Task FarewellAsync(IClientStreamWriter<TRequest> stream, CancellationToken end)
+    {
+        var last = new List<TRequest>();
+        lock (Gate)
+        {
+            TakeLast_NeedsGate(last);
+        }
+
         try
         {
+            await SendAsync(stream, last, end).ConfigureAwait(false);
             await stream.CompleteAsync().ConfigureAwait(false);
         }
         catch (Exception error) when (error is RpcException or InvalidOperationException or OperationCanceledException)

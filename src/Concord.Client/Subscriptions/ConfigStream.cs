@@ -97,10 +97,16 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
         _goodbyes.Clear();
     }
 
-    protected override TimeSpan TakeDue_NeedsGate(List<V1.WatchConfigRequest> due)
+    /// <summary>The server ends a stream without subscriptions at once, so the client need not wait.</summary>
+    protected override void TakeLast_NeedsGate(List<V1.WatchConfigRequest> due)
     {
         due.AddRange(_goodbyes);
         _goodbyes.Clear();
+    }
+
+    protected override TimeSpan TakeDue_NeedsGate(List<V1.WatchConfigRequest> due)
+    {
+        TakeLast_NeedsGate(due);
         var next = Timeout.InfiniteTimeSpan;
         foreach (var subscription in _subscriptions.Values)
         {

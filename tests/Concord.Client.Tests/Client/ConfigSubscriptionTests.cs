@@ -271,6 +271,7 @@ public sealed class ConfigSubscriptionTests
         await server.NextAsync(request => request.Unsubscribe is not null);
         Assert.Equal(1, server.StreamsOpen);
         await second.DisposeAsync();
+        await server.NextAsync(request => request.Unsubscribe is not null);
         await Wait.UntilAsync(() => server.StreamsOpen == 0, "the stream is closed");
 
         var third = client.Subscribe(TestClients.Orders);

@@ -45,6 +45,29 @@ public sealed class AbsenceTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_stream_whose_client_has_ended_its_side_lasts_only_while_it_has_a_subscription(bool unsubscribes)
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(cluster.Servers.ClientUrl(0));
+        using var stream = await FollowAsync(channel.CreateCallInvoker(), "shop");
+        if (unsubscribes)
+        {
+            await stream.RequestStream.WriteAsync(new() { Unsubscribe = new() }, Cancellation);
+        }
+
+        await stream.RequestStream.CompleteAsync();
+        await cluster.RunAsync(0, "", "config put shop/prod mode=new");
+        await cluster.RunAsync(0, "", "config publish shop/prod -m m");
+
+        Assert.Equal(
+            !unsubscribes,
+            await stream.ResponseStream.MoveNext(Cancellation).WaitAsync(Wait.Bound, Cancellation)
+        );
+    }
+
+    [Theory]
     [InlineData(29, null, true)]
     [InlineData(31, null, false)]
     [InlineData(5, 2, true)]

@@ -36,6 +36,23 @@ public sealed class OverviewTests
     }
 
     [Fact]
+    public async Task A_key_is_found_in_small_and_large_releases_and_in_the_elements_of_a_list()
+    {
+        await using var team = await Team.StartAsync();
+        var many = string.Join(' ', Enumerable.Range(0, 300).Select(static i => $"section:key{i}=1"));
+        foreach (var keys in new[] { $"{many} wanted=1", "hosts:0=a hosts:1=b", "wanted=2", "hosts:1=c" })
+        {
+            await team.OkAsync("root", $"config put feed/dev {keys}", "config publish feed/dev -m m");
+        }
+
+        var all = (await FeedAsync(team, "root", "feed/dev")).Split(", ");
+
+        Assert.Equal($"{all[1]}, {all[3]}", await FeedAsync(team, "root", "feed/dev --setting wanted"));
+        Assert.Equal($"{all[0]}, {all[2]}", await FeedAsync(team, "root", "feed/dev --setting hosts"));
+        Assert.Equal(all[3], await FeedAsync(team, "root", "feed/dev --setting key299"));
+    }
+
+    [Fact]
     public async Task Pages_of_any_size_give_each_entry_once()
     {
         await using var team = await Team.StartAsync();

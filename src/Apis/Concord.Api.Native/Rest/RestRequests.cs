@@ -80,10 +80,11 @@ internal static class RestRequests
         CancellationToken cancellation
     )
     {
-        var buffer = new ArrayBufferWriter<byte>();
+        // Most bodies are the short reports of polls. A declared length reserves little, because it may be untrue.
+        var buffer = new ArrayBufferWriter<byte>((int)Math.Min((request.ContentLength ?? 256) + 1, 16 * 1024));
         while (true)
         {
-            var read = await request.Body.ReadAsync(buffer.GetMemory(16 * 1024), cancellation);
+            var read = await request.Body.ReadAsync(buffer.GetMemory(), cancellation);
             if (read == 0)
             {
                 return buffer.WrittenMemory;

@@ -33,6 +33,11 @@ public sealed class ReleaseDigests
         Action<long> compared
     )
     {
+        if (isWanted is not null && item.Keys?.Any(isWanted) == false)
+        {
+            return [];
+        }
+
         // Protecting the history replaces old values by masks.
         var key = (state.RevisionOf(release) ?? 0, state.HistoryRevision, item.Path);
         if (!_digests.TryGetValue(key, out var digest))

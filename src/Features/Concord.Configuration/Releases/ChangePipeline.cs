@@ -107,6 +107,6 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
             policy.Apply(context);
         }
 
-        return ReleaseEncoder.Encode(context);
+        return ReleaseEncoder.Encode(context, withKeys: true);
     }
 }

@@ -8,8 +8,12 @@ namespace Concord.Configuration.Releases;
 /// <summary>Turns an accepted change into its transaction. The layout is in <see cref="ConfigKeys"/>.</summary>
 public static class ReleaseEncoder
 {
-    public static TransactionOperation Encode(ChangeContext context) =>
-        new([.. Comparisons(context), .. context.Comparisons], [.. Writes(context), .. context.Writes], []);
+    /// <summary>Every list of releases decodes the whole record, so it has the keys of small changes only.</summary>
+    private const int KeyCharactersMax = 2_000;
+
+    /// <param name="withKeys">False where the release must not fail because its documents cannot be compared.</param>
+    public static TransactionOperation Encode(ChangeContext context, bool withKeys = false) =>
+        new([.. Comparisons(context), .. context.Comparisons], [.. Writes(context, withKeys), .. context.Writes], []);
 
     /// <summary>Further writes that turn the replaced texts into deltas.</summary>
     public static IEnumerable<Operation> Deltas(ChangeContext context) =>
@@ -31,14 +35,14 @@ public static class ReleaseEncoder
             .Prepend(Unchanged.History(context.Before))
             .Prepend(Unchanged.Key(ConfigKeys.Counter, context.Before.LastRelease().Revision));
 
-    private static IEnumerable<Operation> Writes(ChangeContext context)
+    private static IEnumerable<Operation> Writes(ChangeContext context, bool withKeys)
     {
         var (change, number) = (context.Change, context.Number);
         yield return new PutOperation(
             ConfigKeys.Counter,
             Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture))
         );
-        yield return new PutOperation(ConfigKeys.Release(number), Records.Encode(Record(context)));
+        yield return new PutOperation(ConfigKeys.Release(number), Records.Encode(Record(context, withKeys)));
         foreach (var document in change.Documents)
         {
             var head = new ConfigHead(number, document.After?.Format ?? default, document.After is null);
@@ -74,8 +78,9 @@ public static class ReleaseEncoder
         }
     }
 
-    internal static ReleaseRecord Record(ChangeContext context)
+    internal static ReleaseRecord Record(ChangeContext context, bool withKeys = false)
     {
+        var keys = withKeys ? ChangedKeys(context) : null;
         var change = context.Change;
         var shared = context.Others.Select(static other => other.Path).ToHashSet();
         var items = change.Documents.Select(one => new ReleaseItem(
@@ -89,6 +94,7 @@ public static class ReleaseEncoder
                 one.Draft?.Record is { } draft && shared.Contains(one.Path)
                     ? [draft.Author, .. draft.Others ?? []]
                     : one.DraftedBy,
+            Keys = keys?[one.Path.Text].ToList(),
         });
         return new(
             context.Number,
@@ -109,6 +115,15 @@ public static class ReleaseEncoder
                 .MaxBy(static draft => draft!.TimeUnixMs)
                 ?.Commit,
         };
+    }
+
+    /// <summary>As the feed shows them, by the text of their path. Null if they are many.</summary>
+    private static ILookup<string, string>? ChangedKeys(ChangeContext context)
+    {
+        var changes = context.Differences.SelectMany(static one => one.ByElement?.Changes ?? [one]);
+        return changes.Sum(static one => 3L + one.Key.Length) > KeyCharactersMax
+            ? null
+            : changes.ToLookup(static one => one.Path.Text, static one => one.Key);
     }
 
     private static ReleaseContent Content(DocumentChange document) =>

@@ -67,6 +67,12 @@ public sealed record ReleaseItem(string Path, ConfigFormat Format, bool Removed,
     /// </summary>
     public IReadOnlyList<string>? DraftedBy { get; init; }
 
+    /// <summary>
+    /// All keys that it has changed, so that a search for a key need not compare the documents. Null if they are many,
+    /// or if the record lacks the field.
+    /// </summary>
+    public IReadOnlyList<string>? Keys { get; init; }
+
     [JsonIgnore]
     public ConfigPath ConfigPath => ConfigPath.Parse(Path);
 }

@@ -69,7 +69,12 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
     /// for a published one: it is read as far as it can be understood. A new server with stricter rules must not take
     /// settings away from a service.</param>
     /// <exception cref="ConfigException">It is malformed (with line and column) or beyond a limit.</exception>
-    public ConfigNode Parse(string name, bool isNew = false)
+    public ConfigNode Parse(string name, bool isNew = false) =>
+        Format == ConfigFormat.Text
+            ? ParseAnew(name, isNew)
+            : RecentTrees.Shared.Get(this, isNew, () => ParseAnew(name, isNew));
+
+    internal ConfigNode ParseAnew(string name, bool isNew)
     {
         var tree = new DocumentTree(KeepsReferences is true, isNew) { IsReleased = IsReleased, Format = Format };
         tree.Root.HasOldRules = HasOldRules;

@@ -156,6 +156,23 @@ public sealed class ConfigNode(string name)
             == (other.IsList, other.Value?.Text, other.Value?.IsNull, other.Children.Count)
         && Children.All(child => other.TryGet(child.Name, out var same) && child.HasSettingsOf(same));
 
+    /// <summary>A tree that shares no node with this one.</summary>
+    internal ConfigNode Copy()
+    {
+        var copy = (ConfigNode)MemberwiseClone();
+        copy._only = _only?.Copy();
+        if (_children is not null)
+        {
+            copy._children = new(_children, StringComparer.OrdinalIgnoreCase);
+            foreach (var (key, child) in _children)
+            {
+                copy._children[key] = child.Copy();
+            }
+        }
+
+        return copy;
+    }
+
     internal void Remove(ConfigNode child)
     {
         var others = Children.Where(one => one != child).ToList();

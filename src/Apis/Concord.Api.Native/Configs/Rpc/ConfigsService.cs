@@ -402,7 +402,10 @@ public sealed class ConfigsService(
         {
             if (await Task.WhenAny(reading, connection.Completion) == reading)
             {
-                await reading;
+                if (await reading && connection.HasNothingToSend)
+                {
+                    return;
+                }
 
                 // The client has said goodbye by ending its side, but may still listen.
                 await connection.Completion.WaitAsync(ending.Token);

@@ -37,6 +37,9 @@ internal sealed class GrpcWatchConnection(
 
     public override bool CarriesReports => true;
 
+    /// <summary>True if only a further request can lead to a message.</summary>
+    public bool HasNothingToSend => Subscriptions.Count == 0 && WaitingBytes() == 0;
+
     public async ValueTask TakeAsync(WatchConfigRequest request, CancellationToken cancellation)
     {
         switch (request.RequestCase)
