@@ -28,6 +28,7 @@ type follower[T any] struct {
 	respondent   respondent
 
 	position  string
+	base      patchBase
 	retry     int64
 	report    report
 	first     *node
@@ -127,9 +128,17 @@ func (f *follower[T]) poll(ctx context.Context, wait time.Duration) (*answer, er
 	if body.Rejected != nil { // After a later retry, the answer has the settings again.
 		request.query.Set("retry", strconv.FormatInt(f.retry, 10))
 	}
+	if f.base.version != "" {
+		request.query.Set("base", f.base.version)
+	}
+	if held := f.transport.renewals.Load(); held != nil && wait > 0 {
+		defer held.hold(&request)()
+	}
 	var a answer
-	err := f.transport.do(ctx, request, &a)
-	return &a, err
+	if err := f.transport.do(ctx, request, &a); err != nil {
+		return nil, err
+	}
+	return &a, f.base.complete(&a)
 }
 
 // follow polls once, and takes the answer.

@@ -20,13 +20,13 @@ type lease struct {
 	path      string
 	body      registrationBody
 	status    func() status // what the entry should say now
-	isDrained atomic.Bool   // A server has confirmed the drain.
+	renewals  renewals
+	isDrained atomic.Bool // A server has confirmed the drain.
 
 	mu         sync.Mutex // is held during requests, so that the server gets the states in their order
 	generation int64      // 0 while it is not registered
 	reported   status     // zero if the server's state is not known
 	interval   time.Duration
-	due        time.Time
 }
 
 type registrationBody struct {
@@ -48,7 +48,7 @@ func (l *lease) idleTime() time.Duration {
 	if l.generation == 0 || l.reported != l.status() {
 		return 0
 	}
-	return time.Until(l.due)
+	return l.renewals.timeLeft()
 }
 
 // sync registers the instance, or renews it if that is due and reports its status if that has changed.
@@ -59,7 +59,7 @@ func (l *lease) sync(ctx context.Context) error {
 		return l.register(ctx)
 	}
 	var err error
-	if !time.Now().Before(l.due) {
+	if l.renewals.timeLeft() <= 0 {
 		err = l.renew(ctx)
 	}
 	if err == nil {
@@ -100,7 +100,8 @@ func (l *lease) extend(ctx context.Context, request call) error {
 	}
 	l.generation = cmp.Or(l.generation, granted.Generation)
 	l.interval = time.Duration(max(granted.TTLSeconds, 1)) * time.Second / 3
-	l.due = time.Now().Add(l.interval)
+	l.renewals.granted(l.generation, l.interval)
+	l.transport.renewals.CompareAndSwap(nil, &l.renewals)
 	return nil
 }
 
@@ -127,6 +128,7 @@ func (l *lease) confirm(reported status) {
 func (l *lease) deregister() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.transport.renewals.CompareAndSwap(&l.renewals, nil)
 	if l.generation == 0 {
 		return nil
 	}

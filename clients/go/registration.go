@@ -89,6 +89,7 @@ func (c *Client) Register(
 	}
 	path := instancesPath(service) + "/" + url.PathEscape(id)
 	r.lease = &lease{transport: c.transport, path: path, body: body, status: r.currentStatus}
+	r.lease.renewals.name = service + "/" + id
 	if err := r.start(ctx, c); err != nil {
 		stopChecks()
 		return nil, err

@@ -42,6 +42,7 @@ type answer struct {
 	Retry    int64
 	Problems []string
 	Question *question
+	Patch    []change
 }
 
 // UnmarshalJSON fails for JSON that is no answer, so that the next endpoint is tried.

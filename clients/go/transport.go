@@ -1,6 +1,7 @@
 package concord
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
@@ -33,7 +34,8 @@ type transport struct {
 	preferred atomic.Int64
 	token     func(context.Context) (string, error)
 	timeout   time.Duration
-	http      *http.Transport // not a Client, which would follow redirects
+	http      *http.Transport          // not a Client, which would follow redirects
+	renewals  atomic.Pointer[renewals] // those of the one lease that polls renew
 }
 
 type call struct {
@@ -43,6 +45,7 @@ type call struct {
 	body    any
 	wait    time.Duration // how long the server may hold the request
 	timeout time.Duration // replaces the client's
+	onSpace func()        // runs for each space before an answer
 }
 
 func newTransport(c config) (*transport, error) {
@@ -146,7 +149,7 @@ func (t *transport) send(ctx context.Context, endpoint string, c call, auth stri
 		return nil, err
 	}
 	defer response.Body.Close()
-	answer, err := io.ReadAll(response.Body)
+	answer, err := readAnswer(response, c.onSpace)
 	if err == nil && response.StatusCode == http.StatusOK && response.Header.Get("Concord-Stale") != "" {
 		return answer, errStale
 	}
@@ -162,6 +165,24 @@ func (t *transport) send(ctx context.Context, endpoint string, c call, auth stri
 		return nil, fmt.Errorf("HTTP %s", response.Status)
 	}
 	return nil, &Error{response.StatusCode, problem.Code, problem.Detail, *problem.Remedy}
+}
+
+func readAnswer(response *http.Response, onSpace func()) ([]byte, error) {
+	if onSpace == nil || response.StatusCode != http.StatusOK {
+		return io.ReadAll(response.Body)
+	}
+	body := bufio.NewReader(response.Body)
+	for {
+		next, err := body.ReadByte()
+		if err != nil {
+			return nil, err
+		}
+		if next != ' ' {
+			rest, err := io.ReadAll(body)
+			return append([]byte{next}, rest...), err
+		}
+		onSpace()
+	}
 }
 
 // waiting returns the call as a long poll.

@@ -42,6 +42,7 @@ export class Client {
       region: options.region || env.CONCORD_REGION || undefined,
       logger,
       workers: new Set(),
+      renewals: new Set(),
     };
   }
 

@@ -3,6 +3,7 @@ import type { CacheFile } from "./cache.js";
 import { changedKeys } from "./changes.js";
 import type { Current, Settings, Snapshot } from "./current.js";
 import { describe, RejectedError, UnavailableError } from "./errors.js";
+import { type Change, PatchBase } from "./patch.js";
 import type { Query } from "./transport.js";
 import type { View } from "./view.js";
 import { type Context, pollSeconds, Worker } from "./worker.js";
@@ -12,6 +13,7 @@ interface Answer extends Omit<Snapshot, "settings"> {
   staged?: boolean;
   retry?: number;
   settings?: Settings;
+  patch?: Change[];
   problems?: string[];
   question?: Question;
 }
@@ -52,6 +54,7 @@ function snapshotIn({ version, release, revision, settings, secrets }: Snapshot)
 export class Follower<T> extends Worker {
   readonly #path: string[];
   readonly #query: Query;
+  readonly #base = new PatchBase();
   #first?: Snapshot;
   #changed: string[] = [];
   #rejected?: { version: string; release: number; reason: string };
@@ -118,14 +121,18 @@ export class Follower<T> extends Worker {
   }
 
   /** Each poll has the whole report, because it may reach another member. */
-  #poll(wait: number): Promise<Answer> {
+  async #poll(wait: number): Promise<Answer> {
     const { snapshot } = this.current;
     const applied = snapshot && { version: snapshot.version, release: snapshot.release };
     const changed = this.#changed.length > 0 ? this.#changed : undefined;
     const body = { applied, rejected: this.#rejected, changed, answer: this.#reply };
-    const query = { ...this.#query, validator: this.validator };
+    const holding = wait ? [...this.context.renewals].find((one) => !one.isHeld)?.hold() : undefined;
+    const query = { ...this.#query, base: this.#base.version, validator: this.validator, ...holding?.query };
+    const call = { query, body, wait, signal: this.signal, onSpace: holding?.onSpace };
     this.#reply = undefined;
-    return this.context.transport.request("POST", this.#path, { query, body, wait, signal: this.signal });
+    const answer = await this.context.transport.request<Answer>("POST", this.#path, call).finally(holding?.release);
+    this.#base.complete(answer);
+    return answer;
   }
 
   async #take(answer: Answer): Promise<void> {

@@ -2,6 +2,7 @@ import { setTimeout } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { ConcordError, describe, UnavailableError } from "./errors.js";
 import { type Health, HealthMonitor, healthOf, type HealthOptions, type State } from "./health.js";
+import { Renewals } from "./renewals.js";
 import { type Context, Worker } from "./worker.js";
 
 export interface RegisterOptions extends HealthOptions {
@@ -38,12 +39,12 @@ const announceMs = 10_000;
 export class Registration extends Worker {
   readonly #path: string[];
   readonly #body: object;
+  readonly #renewals: Renewals;
   readonly #monitor?: HealthMonitor;
   readonly #drainTimeMs: number;
   #health: Health;
   #reported?: Health;
   #generation = 0;
-  #renewalDue = 0;
   #timeoutMs?: number;
   #wake?: () => void;
   #onDrainAnnounced?: () => void;
@@ -57,7 +58,9 @@ export class Registration extends Worker {
     const { environment, zone = context.zone, region = context.region, version, weight, tags, metadata } = options;
     const { id, ttlSeconds = 15, state = "passing", health, drainTimeMs = 5000 } = options;
     const endpoint = endpointAt(url);
-    this.#path = ["services", service, "instances", id ?? `${context.host}-${endpoint.port}`];
+    const instance = id ?? `${context.host}-${endpoint.port}`;
+    this.#path = ["services", service, "instances", instance];
+    this.#renewals = new Renewals(`${service}/${instance}`);
     this.#body = { endpoints: [endpoint], environment, zone, region, version, weight, tags, metadata, ttlSeconds };
     this.#health = healthOf(state);
     this.#monitor = health && new HealthMonitor(context, this.name, health, options, (found) => this.#set(found));
@@ -99,7 +102,7 @@ export class Registration extends Worker {
   }
 
   protected async step(): Promise<void> {
-    if (this.#generation && this.#health === this.#reported) await this.pause(this.#renewalDue - performance.now());
+    if (this.#generation && this.#health === this.#reported) await this.pause(this.#renewals.leftMs);
     const health = this.#health;
     try {
       if (this.#generation) await this.#update(health);
@@ -127,6 +130,7 @@ export class Registration extends Worker {
     await this.drain();
     await super.close();
     await this.#running;
+    this.context.renewals.delete(this.#renewals);
     const call = { query: { generation: this.#generation }, timeoutMs: this.#timeoutMs };
     try {
       if (this.#generation) await this.context.transport.request("DELETE", this.#path, call);
@@ -149,7 +153,7 @@ export class Registration extends Worker {
     const lease = { generation: this.#generation };
     const call = { timeoutMs: this.#timeoutMs, signal: this.signal };
     try {
-      if (performance.now() >= this.#renewalDue) {
+      if (this.#renewals.leftMs <= 0) {
         this.#extend(await transport.request<Lease>("POST", [...this.#path, "renew"], { ...call, query: lease }));
       }
       // Repeating "passing" would end a drain by an operator.
@@ -168,7 +172,8 @@ export class Registration extends Worker {
 
   #extend({ ttlSeconds }: Lease): void {
     const thirdMs = (ttlSeconds * 1000) / 3;
-    this.#renewalDue = performance.now() + thirdMs;
+    this.#renewals.granted(this.#generation, thirdMs);
+    this.context.renewals.add(this.#renewals);
     // After a frozen member, there must be time left for another one.
     this.#timeoutMs = Math.min(thirdMs, this.context.transport.timeoutMs);
   }

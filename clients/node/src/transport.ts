@@ -28,14 +28,20 @@ interface Call {
   wait?: number;
   timeoutMs?: number;
   signal?: AbortSignal;
+  /** Runs for each space before an answer. */
+  onSpace?: () => void;
 }
 
-/** JSON requests with failover. Each has its own connection, because requests are seconds apart. */
+/** A connection is closed if no poll uses it within this time. It keeps no process alive meanwhile. */
+const pooling = { keepAlive: true, timeout: 5000 };
+
+/** JSON requests with failover. A poll uses the connection of an earlier one. Other requests have their own. */
 export class Transport {
   readonly endpoints: readonly string[];
   readonly timeoutMs: number;
   readonly #token: TransportOptions["token"];
   readonly #tls: SecureContextOptions | undefined;
+  readonly #agents = { http: new http.Agent(pooling), https: new https.Agent(pooling) };
   #preferred: number;
 
   constructor({ endpoints, token, tls = tlsFromEnvironment(), timeoutMs = 10_000 }: TransportOptions) {
@@ -58,7 +64,7 @@ export class Transport {
     for (const endpoint of order.length > 1 ? order : [...order, ...order]) {
       try {
         const response = await this.#send(endpoint + target, { method, headers }, call);
-        const answer = (await read(response)) as T;
+        const answer = (await read(response, call.onSpace)) as T;
         if (!response.headers["concord-stale"]) {
           this.#preferred = this.endpoints.indexOf(endpoint);
           return answer;
@@ -77,8 +83,9 @@ export class Transport {
     const { body, wait = 0, signal } = call;
     const timeout = call.timeoutMs || this.timeoutMs;
     return new Promise((resolve, reject) => {
-      const options = { ...this.#tls, ...head, signal, agent: false, timeout };
-      const request = (url.startsWith("https:") ? https : http).request(url, options, resolve);
+      const scheme = url.startsWith("https:") ? "https" : "http";
+      const options = { ...this.#tls, ...head, signal, agent: wait > 0 && this.#agents[scheme], timeout };
+      const request = { http, https }[scheme].request(url, options, resolve);
       // This one applies once the connection is made.
       request.setTimeout(timeout + wait * 1000, () => request.destroy(new Error("timed out")));
       request.on("error", reject).end(body && JSON.stringify(body));
@@ -97,10 +104,10 @@ export class Transport {
 }
 
 /** Only a refusal by Concord is final. Anything else, such as the error page of a proxy, counts as an outage. */
-async function read(response: http.IncomingMessage): Promise<unknown> {
+async function read(response: http.IncomingMessage, onSpace?: () => void): Promise<unknown> {
   const status = response.statusCode ?? 0;
   if (status === 204) return void response.resume();
-  const answer = await json(response).catch((error: unknown) => {
+  const answer = await json(onSpace && status === 200 ? withSpaces(response, onSpace) : response).catch((error: unknown) => {
     throw error instanceof SyntaxError ? new Error(`HTTP ${status}, without JSON`) : error;
   });
   if (status === 200) return answer;
@@ -108,6 +115,17 @@ async function read(response: http.IncomingMessage): Promise<unknown> {
   if (remedy === undefined) throw new Error(`HTTP ${status}`);
   const message = `${detail} ${remedy}`.trim();
   throw status >= 500 || status === 408 || status === 429 ? new Error(message) : new ConcordError(message, code);
+}
+
+async function* withSpaces(chunks: AsyncIterable<Buffer>, onSpace: () => void): AsyncIterable<Buffer> {
+  let hasBegun = false;
+  for await (const chunk of chunks) {
+    for (let at = 0; !hasBegun && at < chunk.length; at++) {
+      hasBegun = chunk[at] !== " ".charCodeAt(0);
+      if (!hasBegun) onSpace();
+    }
+    yield chunk;
+  }
 }
 
 function encode(query: Query): string {

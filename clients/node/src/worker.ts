@@ -1,6 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import type { Cache } from "./cache.js";
 import { describe } from "./errors.js";
+import type { Renewals } from "./renewals.js";
 import type { Transport } from "./transport.js";
 
 /** A frozen server is noticed after this many seconds, plus the timeout. */
@@ -20,6 +21,8 @@ export interface Context {
   logger: Logger;
   /** Those that run. */
   workers: Set<Worker>;
+  /** Those of the instances that it has registered. */
+  renewals: Set<Renewals>;
 }
 
 /** Repeats a step until it is closed, with a backoff after failures. It keeps the process alive meanwhile. */

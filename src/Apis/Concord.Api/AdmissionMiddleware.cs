@@ -66,6 +66,12 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<Admi
             http.Response.Headers.Connection = "close";
         }
 
+        if (http.Features.Get<ConnectionSlot>() is { Limit.IsNearlyFull: true })
+        {
+            // Connections that are idle between renewals would take the places that other services need for polls.
+            http.Response.Headers.Connection = "close";
+        }
+
         return next(http);
     }
 

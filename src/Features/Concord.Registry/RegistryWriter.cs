@@ -212,6 +212,20 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
         }
     }
 
+    /// <summary>
+    /// Renews an ephemeral instance as this member knows it. It takes no permit, so a request that goes on waiting can
+    /// call it. Returns the time to live in seconds, or 0 if only <see cref="RenewAsync"/> can do or tell more.
+    /// </summary>
+    public async ValueTask<long> ExtendAsync(string service, string id, long generation, CancellationToken cancellation)
+    {
+        var state = store.State();
+        state.RequireRegister(service, id);
+        var known = RegistryPlanner.Require(state, service, id, generation);
+        return known is { BeatRevision: > 0, Record: { NeedsRenewal: true, Check: null } }
+            ? await store.KeepAlive(new(known.Lease), cancellation)
+            : 0;
+    }
+
     /// <summary>Renews one TTL check of a list. It writes only if the state changes or the lease has ended.</summary>
     public async Task RenewCheckAsync(
         string service,

@@ -57,6 +57,9 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
 
     public int Open => Volatile.Read(ref _open);
 
+    /// <summary>Less than a sixteenth of the places is free.</summary>
+    public bool IsNearlyFull => Open > Most - (Most / 16);
+
     /// <summary>The number of connections that were refused, or closed to make room, since the start.</summary>
     public long Refused => Interlocked.Read(ref _refused);
 

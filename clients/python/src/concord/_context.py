@@ -1,6 +1,7 @@
 import dataclasses
 
 from ._cache import Cache
+from ._renewals import Renewals
 from ._transport import Transport
 
 
@@ -13,3 +14,4 @@ class Context:
     host: str
     zone: str | None
     region: str | None
+    renewals: list[Renewals] = dataclasses.field(default_factory=list)  # Those of its open registrations.

@@ -13,6 +13,8 @@ from ._context import Context
 from ._current import REFUSALS, Current, Snapshot
 from ._errors import ConcordError, RejectedError, UnavailableError, describe
 from ._log import log
+from ._patch import PatchBase
+from ._renewals import hold_one
 from ._view import View
 from ._worker import POLL_SECONDS, Worker
 
@@ -47,6 +49,7 @@ class Follower(Worker):
         self._path = [*view.path, "poll"]
         self._query = {**view.query, "values": "typed", "host": context.host, "workload": context.host}
         self._follow_forks = follow_forks
+        self._base = PatchBase()
         self._pid = os.getpid()
         self._query.update(instance=f"{context.host}-{self._pid}-{uuid.uuid4().hex[:8]}", pid=self._pid)
 
@@ -110,14 +113,19 @@ class Follower(Worker):
         snapshot = self._current.snapshot
         applied = snapshot and {"version": snapshot.version, "release": snapshot.release}
         report: dict[str, Any] = {"applied": applied, "rejected": self._rejected}
-        query = {**self._query, "from": self._position, "validator": self._validator}
+        query = {**self._query, "from": self._position, "base": self._base.version, "validator": self._validator}
         if self._rejected:
             query["retry"] = self._retry  # After a later retry, the answer has the settings again.
         if self._changed:
             report["changed"] = self._changed
         if self._reply:
             report["answer"], self._reply = self._reply, None
-        return self._context.transport.request("POST", self._path, query, report, wait=wait, cancellation=self._closed)
+        with hold_one(self._context.renewals if wait else []) as (renewal, on_space):
+            answer = self._context.transport.request(
+                "POST", self._path, query | renewal, report, wait=wait, cancellation=self._closed, on_space=on_space
+            )
+        self._base.complete(answer)
+        return answer
 
     def _take(self, answer: Any) -> None:
         self._position = answer["id"]

@@ -1,3 +1,4 @@
+import contextlib
 import os
 import threading
 import time
@@ -8,6 +9,7 @@ from ._context import Context
 from ._errors import ConcordError, UnavailableError
 from ._health import Health, HealthCheck, HealthMonitor, State
 from ._log import log
+from ._renewals import Renewals
 from ._worker import Worker
 
 _DRAINING = Health("draining")
@@ -34,7 +36,7 @@ class Registration(Worker):
         self._path, self._body = ["services", service, "instances", instance], body
         self._pid = os.getpid()
         self._generation = 0
-        self._renewal_due = 0.0
+        self._renewals = Renewals(service, instance)
         self._timeout = context.transport.timeout
         self._wake = threading.Event()
         self._drain_time = drain_time
@@ -48,6 +50,7 @@ class Registration(Worker):
             self._register(self._health)
         except UnavailableError as error:
             log.warning("%s: starting without it: %s", self._name, error)
+        context.renewals.append(self._renewals)
         self._begin()
         if self._monitor:
             self._monitor.start()
@@ -77,6 +80,8 @@ class Registration(Worker):
         self._stop()
         self._wake.set()
         super().close()
+        with contextlib.suppress(ValueError):  # It was closed before.
+            self._context.renewals.remove(self._renewals)
         generation, self._generation = self._generation, 0
         if generation:
             try:
@@ -119,7 +124,7 @@ class Registration(Worker):
 
     def _step(self) -> None:
         if self._generation and self._wanted() == self._reported:
-            self._pause(self._renewal_due - time.monotonic())
+            self._pause(self._renewals.time_left())
         if self._closed.is_set():
             return
         health = self._wanted()
@@ -143,7 +148,7 @@ class Registration(Worker):
     def _update(self, health: Health) -> None:
         lease = {"generation": self._generation}
         try:
-            if time.monotonic() >= self._renewal_due:
+            if self._renewals.time_left() <= 0:
                 self._extend(self._send("POST", "renew", query=lease)["ttlSeconds"])
             # Repeating "passing" would end a drain by an operator.
             if health != self._reported:
@@ -157,7 +162,7 @@ class Registration(Worker):
             self._generation = 0
 
     def _extend(self, ttl: float) -> None:
-        self._renewal_due = time.monotonic() + ttl / 3
+        self._renewals.granted(self._generation, ttl / 3)
         # After a frozen member, there must be time left for another one.
         self._timeout = min(ttl / 3, self._context.transport.timeout)
 

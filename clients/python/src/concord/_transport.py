@@ -20,9 +20,10 @@ Token = str | Callable[[], str]
 
 
 class Cancellation(threading.Event):
-    """An event that also interrupts a request, so that a long poll ends at once."""
+    """An event that also interrupts a request, so that a long poll ends at once. It keeps the connection of polls."""
 
     _socket: socket.socket | None = None
+    idle: tuple[SplitResult, http.client.HTTPConnection] | None = None
 
     def set(self) -> None:
         super().set()
@@ -32,8 +33,16 @@ class Cancellation(threading.Event):
 
     def disown(self) -> None:
         """Closes a forked child's copy of the socket. A shutdown would end the parent's request."""
-        if self._socket and (descriptor := self._socket.detach()) >= 0:
+        current = self.idle[1].sock if self.idle else self._socket
+        if current and (descriptor := current.detach()) >= 0:
             os.close(descriptor)
+
+    def take_idle(self, endpoint: SplitResult | None) -> http.client.HTTPConnection | None:
+        """A connection to another endpoint is closed."""
+        idle, self.idle = self.idle, None
+        if idle and idle[0] != endpoint:
+            idle[1].close()
+        return idle[1] if idle and idle[0] == endpoint else None
 
     @contextlib.contextmanager
     def interrupting(self, current: socket.socket) -> Iterator[None]:
@@ -47,7 +56,7 @@ class Cancellation(threading.Event):
 
 
 class Transport:
-    """Thread-safe. Each request has its own connection, because requests are seconds apart."""
+    """Thread-safe. A poll uses the connection of the one before it. Other requests are rare, and have their own."""
 
     def __init__(
         self, endpoints: str | Sequence[str] | None, token: Token | None, tls: ssl.SSLContext | None, timeout: float
@@ -74,8 +83,12 @@ class Transport:
         wait: int | None = None,
         timeout: float | None = None,
         cancellation: Cancellation | None = None,
+        on_space: Callable[[], None] | None = None,
     ) -> Any:
-        """Tries each endpoint. `wait` is how many seconds the server may hold the request."""
+        """Tries each endpoint. `wait` is how many seconds the server may hold the request.
+
+        `on_space` runs for each space before an answer.
+        """
         parameters = {name: value for name, value in {**(query or {}), "wait": wait}.items() if value is not None}
         target = f"/v1/{'/'.join(quote(part, safe='') for part in path)}?{urlencode(parameters, doseq=True)}"
         headers = {"User-Agent": "concord-python", "Content-Type": "application/json", **self._authorization()}
@@ -89,10 +102,10 @@ class Transport:
             index = (first + offset) % len(self._endpoints)
             endpoint = self._endpoints[index]
             try:
-                with contextlib.closing(self._connect(endpoint, timeout)) as link, cancellation.interrupting(link.sock):
+                with self._link(endpoint, timeout, cancellation, is_poll=bool(wait)) as link:
                     link.sock.settimeout(timeout + (wait or 0))
                     link.request(method, endpoint.path.rstrip("/") + target, content, headers)
-                    answer = _read(response := link.getresponse())
+                    answer = _read(response := link.getresponse(), on_space)
             except (OSError, http.client.HTTPException, UnavailableError) as error:
                 failures[index] = f"{endpoint.geturl()}: {error}"
                 if cancellation.is_set():
@@ -105,6 +118,19 @@ class Transport:
         if stale:  # The answer of a member without a leader is better than none.
             return stale[0]
         raise UnavailableError(f"No Concord server answers. {'; '.join(failures.values())}", "unavailable")
+
+    @contextlib.contextmanager
+    def _link(
+        self, endpoint: SplitResult, timeout: float, cancellation: Cancellation, *, is_poll: bool
+    ) -> Iterator[http.client.HTTPConnection]:
+        link = cancellation.take_idle(endpoint) or self._connect(endpoint, timeout)
+        with contextlib.ExitStack() as closing:
+            closing.callback(link.close)
+            with cancellation.interrupting(link.sock):
+                yield link
+            if is_poll and link.sock:
+                cancellation.idle = (endpoint, link)
+                closing.pop_all()
 
     def _connect(self, endpoint: SplitResult, timeout: float) -> http.client.HTTPConnection:
         link = (
@@ -130,13 +156,16 @@ class Transport:
         return {}
 
 
-def _read(response: http.client.HTTPResponse) -> Any:
+def _read(response: http.client.HTTPResponse, on_space: Callable[[], None] | None) -> Any:
     """Anything but JSON from Concord, such as the error page of a proxy, counts as an outage."""
     if response.status == 204:
         return None
     status = f"HTTP {response.status} {response.reason}"
+    start = b""
+    while on_space and response.status == 200 and (start := response.read(1)) == b" ":
+        on_space()
     try:
-        answer = json.loads(response.read())
+        answer = json.loads(start + response.read())
     except ValueError:
         raise UnavailableError(f"{status}, without JSON") from None
     if response.status == 200:

@@ -78,6 +78,7 @@ class Worker(Closing):
                 if backoff:
                     log.info("%s: connected again", self._name)
                 backoff = 0
+        self._closed.take_idle(None)
 
 
 def workers_of(context: Context) -> list[Worker]:

@@ -80,8 +80,11 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
         )
         {
             _connection.End();
+            await _connection.Completion.WaitAsync(cancellation);
+            return;
         }
-        else if (poll.Wait != Timeout.InfiniteTimeSpan)
+
+        if (poll.Wait != Timeout.InfiniteTimeSpan)
         {
             _connection.UntilUnixMs = (store.Time.GetUtcNow() + poll.Wait).ToUnixTimeMilliseconds();
             _connection.BeginWaiting();
@@ -94,7 +97,14 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
             poll.Wait,
             Timeout.InfiniteTimeSpan
         );
-        await _connection.Completion.WaitAsync(cancellation);
+        var waiting = _connection.Completion.WaitAsync(cancellation);
+        await (poll.WhileWaiting?.Invoke(waiting, cancellation) ?? waiting);
+        if (!waiting.IsCompleted)
+        {
+            _connection.End();
+        }
+
+        await waiting;
     }
 
     /// <summary>A client that has closed its connection during the poll is absent at once.</summary>

@@ -12,6 +12,11 @@ public sealed record Poll(ResumePoint Known, TimeSpan Wait)
     /// <summary>Changes do not end it. It only keeps an instance listed whose adapter follows the feed.</summary>
     public bool IsLasting { get; init; }
 
+    /// <summary>
+    /// Runs only if the poll has to wait, and gets the task that completes with its end. The poll ends when it returns.
+    /// </summary>
+    public Func<Task, CancellationToken, Task>? WhileWaiting { get; init; }
+
     /// <summary>True if the poller has rejected its newest settings before this retry, and knows retries.</summary>
     public bool RetriesFor(long retry) => Report?.Rejected?.IsOutdatedBy(retry) == true;
 }

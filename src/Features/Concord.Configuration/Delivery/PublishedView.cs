@@ -29,12 +29,12 @@ public sealed class PublishedView
     /// </summary>
     private long _room;
 
-    private PublishedView(ResolvedView view, long storeRevision, IReadOnlyList<Earlier> recent)
+    private PublishedView(ResolvedView view, long storeRevision, IReadOnlyList<Earlier> recent, TypedVersions? typed)
     {
         View = view;
         StoreRevision = storeRevision;
         _recent = recent;
-        _full = new(view, storeRevision);
+        _full = new(view, storeRevision) { Earlier = typed };
         _room = SpareCharacters + view.Settings.Size.TextBytes;
     }
 
@@ -45,7 +45,7 @@ public sealed class PublishedView
     /// <summary>The revision of the store that the view was resolved from.</summary>
     public long StoreRevision { get; }
 
-    public static PublishedView First(ResolvedView view, long storeRevision) => new(view, storeRevision, []);
+    public static PublishedView First(ResolvedView view, long storeRevision) => new(view, storeRevision, [], null);
 
     /// <summary>The view after a change. Its settings may be the same as before.</summary>
     /// <param name="memory">Limits the recent versions. Null where memory is not counted.</param>
@@ -55,7 +55,8 @@ public sealed class PublishedView
             view.Version == Version
                 ? _recent
                 : [.. _recent.TakeLast(RecentMax - 1), new(Version, ViewDelta.Of(view.Settings, View.Settings))];
-        return new(view, storeRevision, memory?.KeepSpare(recent, static one => one.HeldBytes) ?? recent);
+        recent = memory?.KeepSpare(recent, static one => one.HeldBytes) ?? recent;
+        return new(view, storeRevision, recent, TypedVersions.After(_full));
     }
 
     /// <summary>

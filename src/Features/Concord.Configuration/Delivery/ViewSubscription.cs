@@ -283,7 +283,7 @@ public sealed class ViewSubscription(
             authorization.NoteShown(published.View);
         }
 
-        // A delta has flat keys without types, and a poll is answered with all settings.
+        // A delta has flat keys without types, and a poll makes its own answer from the full view.
         var next = published.From(query.IsTyped || connection is PollConnection ? null : _sentVersion);
         _isAnswered = true;
         _sentVersion = version;

@@ -26,6 +26,8 @@ public abstract class WatchEvent
     /// <summary>The same, with the settings of a view as one typed JSON object.</summary>
     public ReadOnlyMemory<byte> Typed => Volatile.Read(ref _typed) ?? Once(ref _typed, WatchEventText.EncodeTyped);
 
+    internal byte[]? TypedIfEncoded => Volatile.Read(ref _typed);
+
     private byte[] Once(ref byte[]? bytes, Func<WatchEvent, byte[]> encode)
     {
         lock (_encoding)
@@ -40,6 +42,20 @@ public abstract class WatchEvent
         public ResolvedView View => view;
 
         public long StoreRevision => storeRevision;
+
+        internal TypedVersions? Earlier { get; init; }
+
+        /// <summary>A <see cref="Patch"/> for a poller that has this typed version, or else the whole view.</summary>
+        public WatchEvent TypedFrom(string? version) => version is null ? this : Earlier?.From(version, this) ?? this;
+    }
+
+    /// <summary>Only for polls with typed values.</summary>
+    /// <param name="changes">The JSON of a <see cref="TypedPatch"/>.</param>
+    public sealed class Patch(ResolvedView view, byte[] changes) : WatchEvent
+    {
+        public ResolvedView View => view;
+
+        public ReadOnlySpan<byte> Changes => changes;
     }
 
     public sealed class Delta(string fromVersion, ResolvedView view, long storeRevision, ViewDelta changes) : WatchEvent

@@ -11,7 +11,7 @@ namespace Concord.Configuration.Delivery;
 /// <summary>
 /// Events as server-sent events (WHATWG HTML, section 9.2): <c>view</c>, <c>delta</c> and <c>heartbeat</c>, each with
 /// an id to resume from (<see cref="ResumePoint"/>) and one line of JSON; and <c>refusal</c>, which has no id and is
-/// the last event. Only a poll gets the JSON of a question.
+/// the last event. Only a poll gets the JSON of a question or a patch.
 /// </summary>
 public static class WatchEventText
 {
@@ -19,9 +19,8 @@ public static class WatchEventText
 
     public static byte[] EncodeTyped(WatchEvent next) => Encode(next, isTyped: true);
 
-    /// <summary>The JSON of an encoded event, after its opening brace.</summary>
-    public static ReadOnlyMemory<byte> MembersOf(ReadOnlyMemory<byte> encoded) =>
-        encoded[(encoded.Span.IndexOf((byte)'{') + 1)..^1];
+    public static ReadOnlyMemory<byte> JsonOf(ReadOnlyMemory<byte> encoded) =>
+        encoded[encoded.Span.IndexOf((byte)'{')..^1];
 
     /// <summary>
     /// The event is measured first. Escapes can make it six times as large as its view, a growing buffer would take
@@ -56,6 +55,10 @@ public static class WatchEventText
             case WatchEvent.Delta delta:
                 Begin(buffer, "delta", new(delta.StoreRevision, delta.View.Version));
                 Write(buffer, json => Delta(json, delta));
+                break;
+            case WatchEvent.Patch patch:
+                buffer.Write("event: patch\ndata: "u8);
+                Write(buffer, json => Patch(json, patch));
                 break;
             case WatchEvent.Question question:
                 buffer.Write("event: question\ndata: "u8);
@@ -115,6 +118,14 @@ public static class WatchEventText
         TypedSettings(json, view);
     }
 
+    private static void Patch(Utf8JsonWriter json, WatchEvent.Patch patch)
+    {
+        Head(json, patch.View, patch.View.TypedVersion);
+        json.WritePropertyName("patch");
+        json.WriteRawValue(patch.Changes, skipInputValidation: true);
+        TypedNotes(json, patch.View);
+    }
+
     private static void Question(Utf8JsonWriter json, WatchEvent.Question question, bool isTyped)
     {
         json.WriteString("id", question.Id);
@@ -147,6 +158,11 @@ public static class WatchEventText
         json.WriteStartObject("settings");
         ViewRenderer.WriteMembers(json, view);
         json.WriteEndObject();
+        TypedNotes(json, view);
+    }
+
+    private static void TypedNotes(Utf8JsonWriter json, ResolvedView view)
+    {
         Spellings(json, view);
         Secrets(json, view.Settings);
         Texts(json, "problems", view.ProblemTexts());

@@ -89,7 +89,7 @@ internal sealed record PollBody(
     long Revision,
     [property: Description("True while the release is being rolled out. Do not store it as last known good.")]
         bool? Staged = null,
-    [property: Description("Absent if they have not changed.")] JsonElement? Settings = null,
+    [property: Description("Absent if they have not changed, and beside a patch.")] JsonElement? Settings = null,
     [property: Description("With text values: the keys that are null.")] IReadOnlyList<string>? Nulls = null,
     [property: Description(
         "With typed values: the texts of booleans that are written otherwise, such as True, by key."
@@ -101,5 +101,7 @@ internal sealed record PollBody(
     [property: Description("Only for a poll with 'validator'. Answer it in the next poll.")]
         QuestionBody? Question = null,
     [property: Description("With settings: the keys whose values contain a secret, in ':' form.")]
-        IReadOnlyList<string>? Secrets = null
+        IReadOnlyList<string>? Secrets = null,
+    [property: Description("Instead of settings: a list of 'path' and 'value', each replacing a value of 'base'.")]
+        JsonElement? Patch = null
 );

@@ -1,6 +1,5 @@
-using System.Text;
-using System.Text.Json;
 using Concord.Admission;
+using Concord.Api.Native.Registry;
 using Concord.Api.Native.Registry.Rest;
 using Concord.Api.Native.Rest;
 using Concord.Configuration.Delivery;
@@ -54,7 +53,12 @@ internal static class SubscriberEndpoints
             .WithMetadata(NativeApi.Rest with { IsSubscription = true })
             .WithTags("Views")
             .WithSummary("Waits until the effective configuration differs from that of 'from'")
-            .WithDescription("An instance that reports sends its report with every poll.")
+            .WithDescription(
+                "An instance that reports sends its report with every poll. "
+                    + "With values=typed, 'base' names the version to which it can apply a 'patch'. "
+                    + "With renew=SERVICE/ID and 'generation', the poll renews that registration, "
+                    + "first after 'renewIn', and confirms each renewal with a space before its answer."
+            )
             .Accepts<ReportBody>(isOptional: true, "application/json", RestDescription.AnyType)
             .Produces<PollBody>()
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
@@ -138,19 +142,19 @@ internal static class SubscriberEndpoints
 
     private static async Task PollAsync(
         [AsParameters] SubscriberRequest request,
-        string? wait,
-        long? retry,
-        string? validator,
+        [AsParameters] PollRequest asked,
         ConfigAccess access,
+        RegistryAccess registry,
         LeaderMonitor leader,
         TimeProvider time
     )
     {
-        var (http, query) = (request.Http, request.Query(validator));
+        var (http, query) = (request.Http, request.Query(asked.Validator));
         var body = await ReadReportAsync(http);
-        var poll = new Poll(request.Known(), RegistryRest.Wait(wait ?? DefaultWait))
+        var poll = new Poll(request.Known(), RegistryRest.Wait(asked.Wait ?? DefaultWait))
         {
-            Report = WithRetry(body.ToModel(time), retry),
+            Report = WithRetry(body.ToModel(time), asked.Retry),
+            WhileWaiting = HeldRegistration.Of(asked, http, registry, time) is { } held ? held.RenewWhileAsync : null,
         };
         if (poll.Report is not null && query.Instance is null)
         {
@@ -164,59 +168,18 @@ internal static class SubscriberEndpoints
 
         // Services must be able to start during an outage, so only a poll that waits is refused.
         var waits = poll.Wait > TimeSpan.Zero && poll.Known.Version.Length > 0;
-        var answer = waits ? leader.PollAsync(ReadAsync, http.RequestAborted) : ReadAsync(http.RequestAborted);
-        await AnswerAsync(http, query, poll, await answer);
+        try
+        {
+            var answer = waits ? leader.PollAsync(ReadAsync, http.RequestAborted) : ReadAsync(http.RequestAborted);
+            await PollAnswer.WriteAsync(http, query, poll, await answer, asked.Base);
+        }
+        catch (Exception refusal) when (http.Response.HasStarted && refusal is StoreException or ConfigException)
+        {
+            // The status was sent with a renewal. The client's next poll gets the reason.
+            http.Abort();
+        }
 
         Task<PollResult> ReadAsync(CancellationToken end) => access.Reader(http).PollEventAsync(query, poll, end);
-    }
-
-    /// <summary>All pollers of a view share the bytes of its event. A slow one does not keep the view.</summary>
-    private static Task AnswerAsync(HttpContext http, ConfigQuery query, Poll poll, PollResult result)
-    {
-        var view = result.Present.View;
-        var id = new ResumePoint(view.Revision, query.VersionOf(view));
-        http.Response.Headers.CacheControl = "no-store";
-        if (id.Version == poll.Known.Version && !poll.RetriesFor(view.Retry))
-        {
-            var unchanged = new PollBody(
-                $"{id}",
-                ResolvedView.TextOf(id.Version),
-                view.Release,
-                view.Revision,
-                view.IsStaged ? true : null
-            );
-            if (result.Question is not { } question)
-            {
-                return http.Response.WriteAsJsonAsync(unchanged, RestJson.Default.PollBody, null, http.RequestAborted);
-            }
-
-            var start = JsonSerializer.Serialize(unchanged, RestJson.Default.PollBody)[..^1];
-            return WriteAsync(http, $$"""{{start}},"question":{""", MembersOf(question), "}"u8.ToArray());
-        }
-
-        return WriteAsync(http, $$"""{"id":"{{id}}",""", MembersOf(result.Present), default);
-
-        ReadOnlyMemory<byte> MembersOf(WatchEvent next) =>
-            WatchEventText.MembersOf(query.IsTyped ? next.Typed : next.ServerSent);
-    }
-
-    private static async Task WriteAsync(
-        HttpContext http,
-        string start,
-        ReadOnlyMemory<byte> members,
-        ReadOnlyMemory<byte> end
-    )
-    {
-        var (call, output) = (http.Features.Get<RequestMemory>(), http.Response.BodyWriter);
-        SharedMessage.Hold(members, call);
-        http.Response.ContentType = "application/json; charset=utf-8";
-        http.Response.ContentLength = start.Length + members.Length + end.Length;
-        Encoding.UTF8.GetBytes(start, output);
-        await SharedMessage.WriteAsync(output, members, call, http.RequestAborted);
-        if (!end.IsEmpty)
-        {
-            await output.WriteAsync(end, http.RequestAborted);
-        }
     }
 
     /// <summary>Moves the query parameter <c>retry</c> into the rejection that it belongs to.</summary>

@@ -33,7 +33,7 @@ internal sealed class DevelopmentService(ConfigAccess access) : Development.Deve
     {
         var full = new WatchEvent.Full(view, view.Revision);
         var id = new ResumePoint(view.Revision, isTyped ? view.TypedVersion : view.Version);
-        var members = WatchEventText.MembersOf(isTyped ? full.Typed : full.ServerSent);
+        var members = WatchEventText.JsonOf(isTyped ? full.Typed : full.ServerSent)[1..];
         return $$"""{"id":"{{id}}",{{Encoding.UTF8.GetString(members.Span)}}""";
     }
 }

@@ -551,7 +551,7 @@ internal static class RegistryRest
     /// <summary>
     /// Parses how long an answer may wait for a change, such as 30s, 500ms or 2m. Without a value, it does not wait.
     /// </summary>
-    internal static TimeSpan Wait(string? text)
+    internal static TimeSpan Wait(string? text, string field = "wait")
     {
         if (string.IsNullOrEmpty(text))
         {
@@ -563,7 +563,7 @@ internal static class RegistryRest
             : throw new RegistryException(
                 RegistryErrorCode.InvalidRequest,
                 $"'{ConfigNames.Shorten(text)}' is not a valid duration.",
-                "wait",
+                field,
                 $"Write it as 30s or 500ms, at most {RegistryLimits.WaitSecondsMax}s."
             );
     }

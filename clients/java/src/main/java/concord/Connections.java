@@ -1,10 +1,12 @@
 package concord;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.http.HttpClient;
+import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -28,7 +30,9 @@ final class Connections {
 
     private final ThreadGroup threads = new ThreadGroup("concord");
     private final ExecutorService executor = Executors.newCachedThreadPool(this::newThread);
-    private final HttpClient http;
+    private final CompletableFuture<HttpClient> http;
+
+    record Reply(int status, HttpHeaders headers, byte[] body) { }
 
     /** TLS may be null. */
     Connections(SSLContext tls, Duration connectTimeout) {
@@ -40,14 +44,19 @@ final class Connections {
         if (tls != null) {
             builder.sslContext(tls);
         }
-        http = CompletableFuture.supplyAsync(builder::build, executor).join();
+        // It takes a third of a second, in which the caller can load Jackson.
+        http = CompletableFuture.supplyAsync(builder::build, executor);
     }
 
-    /** The limit covers the body too. HttpRequest's own timeout ends with the headers, but a member can hang later. */
-    HttpResponse<byte[]> send(HttpRequest request, Duration limit) throws IOException, InterruptedException {
-        Future<HttpResponse<byte[]>> response;
+    /**
+     * The limit covers the body too. HttpRequest's own timeout ends with the headers, but a member can hang later.
+     * The callback runs for each space before a successful answer.
+     */
+    Reply send(HttpRequest request, Duration limit, Runnable onSpace) throws IOException, InterruptedException {
+        HttpClient client = http.join();
+        Future<Reply> response;
         try {
-            response = executor.submit(() -> http.send(request, BodyHandlers.ofByteArray()));
+            response = executor.submit(() -> receive(client, request, onSpace));
         } catch (RejectedExecutionException e) {
             throw new IOException("the client is closed", e);
         }
@@ -63,6 +72,7 @@ final class Connections {
     }
 
     void close() {
+        http.exceptionally(failure -> null).join(); // Its selector thread must have started.
         executor.shutdownNow();
         var running = new Thread[2 * threads.activeCount() + 1];
         // The JDK's shared pools may have started threads in the group too.
@@ -77,6 +87,20 @@ final class Connections {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    private static Reply receive(HttpClient client, HttpRequest request, Runnable onSpace)
+            throws IOException, InterruptedException {
+        var body = new ByteArrayOutputStream();
+        HttpResponse<Void> response = client.send(request, head -> BodySubscribers.ofByteArrayConsumer(part -> {
+            byte[] bytes = part.orElse(new byte[0]);
+            int at = 0;
+            for (; head.statusCode() == 200 && body.size() == 0 && at < bytes.length && bytes[at] == ' '; at++) {
+                onSpace.run();
+            }
+            body.write(bytes, at, bytes.length - at);
+        }));
+        return new Reply(response.statusCode(), response.headers(), body.toByteArray());
     }
 
     private Thread newThread(Runnable work) {

@@ -24,6 +24,7 @@ final class Lease {
     private final Target target;
     private final ObjectNode body;
     private final Worker worker;
+    private final Renewals renewals;
     private final AtomicReference<Status> wanted;
     private final Semaphore changes = new Semaphore(0);
     private volatile long generation;
@@ -31,7 +32,6 @@ final class Lease {
     // After the start, only the worker uses these.
     private Status sent;
     private Duration interval;
-    private long renewalDue = System.nanoTime();
 
     private record Status(String state, String reason) {
         static Status of(Health health) {
@@ -50,6 +50,7 @@ final class Lease {
         name = "registration in " + service;
         target = options.target(service);
         body = options.body();
+        renewals = new Renewals(options.name(service));
         wanted = new AtomicReference<>(Status.of(health));
         worker = new Worker(name, this::keep);
         try {
@@ -86,6 +87,7 @@ final class Lease {
     /** Deregisters the instance. If that fails, it expires. */
     void end() {
         worker.stop(() -> {
+            transport.renewals().remove(renewals);
             if (generation != 0) {
                 transport.send("DELETE", target.with("generation", generation), null, FAREWELL_TIME);
             }
@@ -100,10 +102,10 @@ final class Lease {
         Status status = wanted.get();
         try {
             // After a frozen member, there must be time left for another one.
-            if (System.nanoTime() - renewalDue >= 0) {
+            if (renewals.nanosLeft() <= 0) {
                 renewed(transport.send("POST", target.child("renew").with("generation", generation), null, interval));
             } else if (status.equals(sent)) {
-                changes.tryAcquire(renewalDue - System.nanoTime(), TimeUnit.NANOSECONDS);
+                changes.tryAcquire(renewals.nanosLeft(), TimeUnit.NANOSECONDS);
             } else {
                 // Only changes are sent, because a report of passing would end an operator's drain.
                 sent = null; // A request that fails may still have been applied.
@@ -122,13 +124,14 @@ final class Lease {
         Status status = wanted.get();
         JsonNode answer = transport.send("PUT", target, status.addTo(body));
         sent = status;
-        renewed(answer);
         generation = answer.required("generation").asLong();
+        renewed(answer);
     }
 
     private void renewed(JsonNode answer) {
         interval = Duration.ofSeconds(answer.required("ttlSeconds").asLong()).dividedBy(3);
-        renewalDue = System.nanoTime() + interval.toNanos();
+        renewals.granted(generation, interval);
+        transport.renewals().add(renewals);
     }
 
     private void send(Status status, long ofGeneration, Duration limit) {

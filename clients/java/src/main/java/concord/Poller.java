@@ -23,6 +23,7 @@ final class Poller<T> implements Feed {
     private final Target target;
     private final String validator;
     private final Worker worker;
+    private final PatchBase base = new PatchBase();
     private volatile String position;
     private volatile long retry;
     private ObjectNode reply; // For the worker's next poll only.
@@ -124,15 +125,17 @@ final class Poller<T> implements Feed {
     /** Each poll has the whole report, because it may reach another member. */
     private JsonNode poll(Duration wait, ObjectNode answer) {
         Report report = state.report();
-        Target poll = target.child("poll").with("from", position).with("validator", validator);
+        Target poll = target.child("poll").with("from", position).with("base", base.version());
+        poll = poll.with("validator", validator);
         if (report.rejection() != null) {
             poll = poll.with("retry", retry); // After a later retry, the answer has the settings again.
         }
         ObjectNode body = report.toJson();
-        return client.transport().poll("POST", poll, answer == null ? body : body.set("answer", answer), wait);
+        return client.transport().pollRenewing(poll, answer == null ? body : body.set("answer", answer), wait);
     }
 
     private void take(JsonNode answer) {
+        base.complete(answer);
         position = answer.required("id").asText();
         if (answer.has("settings")) {
             retry = answer.path("retry").asLong();

@@ -219,6 +219,10 @@ public final class RegistrationOptions {
         return Target.of("services", service, "instances", id);
     }
 
+    String name(String service) {
+        return service + "/" + id;
+    }
+
     ObjectNode body() {
         return body.deepCopy();
     }

@@ -6,10 +6,11 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -20,6 +21,7 @@ final class Transport {
     private final Supplier<String> authorization;
     private final Duration timeout;
     private final Connections connections;
+    private final Set<Renewals> renewals = new CopyOnWriteArraySet<>();
     private volatile int preferred;
 
     Transport(List<String> endpoints, Supplier<String> authorization, SSLContext tls, Duration timeout) {
@@ -34,6 +36,11 @@ final class Transport {
         return endpoints;
     }
 
+    /** Those of the leases that are registered through it. */
+    Set<Renewals> renewals() {
+        return renewals;
+    }
+
     void close() {
         connections.close();
     }
@@ -43,12 +50,22 @@ final class Transport {
         return send(method, target.with("wait", wait.toSeconds()), body, timeout.plus(wait));
     }
 
+    /** A poll for settings, which renews a lease while it waits. */
+    JsonNode pollRenewing(Target target, JsonNode body, Duration wait) {
+        return Renewals.holdOne(wait.isZero() ? Set.of() : renewals, target.with("wait", wait.toSeconds()),
+                (held, onSpace) -> send("POST", held, body, timeout.plus(wait), onSpace));
+    }
+
     JsonNode send(String method, Target target, JsonNode body) {
         return send(method, target, body, timeout);
     }
 
     /** Gives each endpoint the limit. */
     JsonNode send(String method, Target target, JsonNode body, Duration limit) {
+        return send(method, target, body, limit, () -> { });
+    }
+
+    private JsonNode send(String method, Target target, JsonNode body, Duration limit, Runnable onSpace) {
         var request = HttpRequest.newBuilder()
                 .method(method, body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(body.toString()))
                 .headers("User-Agent", "concord-java", "Content-Type", "application/json");
@@ -64,7 +81,7 @@ final class Transport {
             int index = (first + offset) % endpoints.size();
             request.uri(URI.create(endpoints.get(index) + target.path() + target.query()));
             try {
-                HttpResponse<byte[]> response = connections.send(request.build(), limit);
+                Connections.Reply response = connections.send(request.build(), limit, onSpace);
                 JsonNode answer = read(response);
                 if (response.headers().firstValue("Concord-Stale").isEmpty()) {
                     preferred = index;
@@ -84,8 +101,8 @@ final class Transport {
     }
 
     /** Anything but JSON from Concord, such as the error page of a proxy, counts as an outage. */
-    private static JsonNode read(HttpResponse<byte[]> response) throws IOException {
-        int status = response.statusCode();
+    private static JsonNode read(Connections.Reply response) throws IOException {
+        int status = response.status();
         JsonNode answer = Json.parse(response.body());
         if (status == 204 || status == 200 && answer.isObject()) {
             return answer;
