@@ -146,7 +146,7 @@ internal sealed class DevRoutes(DevSettings settings, DevServices services)
     private async Task<string> ListServicesAsync(HttpRequest request)
     {
         var names = await services.NamesAsync(request.HttpContext.RequestAborted);
-        JsonArray list = [.. names.Select(static name => new JsonObject { ["name"] = name })];
+        var list = new JsonArray([.. names.Select(static name => new JsonObject { ["name"] = name })]);
         return new JsonObject { ["services"] = list }.ToJsonString();
     }
 
