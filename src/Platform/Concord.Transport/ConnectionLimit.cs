@@ -19,6 +19,9 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
     /// <summary>The memory of a connection without calls and without TLS.</summary>
     private const long IdleBytes = 16 << 10;
 
+    /// <summary>An address with fewer connections never loses one to another address.</summary>
+    private const int CrowdMin = 3;
+
     /// <summary>A client sends its first bytes within this time, also over a slow line.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(5);
 
@@ -39,6 +42,9 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
     // Both lists are in the order in which the connections were made.
     private readonly LinkedList<ConnectionSlot> _silent = [];
     private readonly Dictionary<string, LinkedList<ConnectionSlot>> _ofAddress = [];
+
+    /// <summary>Each refusal searches these addresses. A fleet has thousands of others.</summary>
+    private readonly HashSet<string> _crowds = [];
     private readonly HashSet<string> _barred = [];
     private long _barredSince;
     private int _open;
@@ -112,6 +118,11 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
 
             place.InSilent = _silent.AddLast(place);
             place.InAddress = own.AddLast(place);
+            if (own.Count == CrowdMin)
+            {
+                _crowds.Add(address);
+            }
+
             connection.Features.Set(place);
             _open++;
             _inReserve += isReserve ? 1 : 0;
@@ -260,10 +271,8 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
     private ConnectionSlot? NewestOfCrowd(string newcomer, bool orReserve)
     {
         var own = _ofAddress.GetValueOrDefault(newcomer)?.Count ?? 0;
-
-        // There is none if all places belong to connections that are being closed.
-        var (address, crowd) = _ofAddress.Count == 0 ? default : _ofAddress.MaxBy(static one => one.Value.Count);
-        if (crowd is null || crowd.Count <= 2 * (own + 1))
+        var address = _crowds.MaxBy(one => _ofAddress[one].Count);
+        if (address is null || _ofAddress[address] is var crowd && crowd.Count <= 2 * (own + 1))
         {
             return null;
         }
@@ -287,7 +296,11 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
         {
             own.Remove(node);
             place.InAddress = null;
-            if (own.Count == 0)
+            if (own.Count == CrowdMin - 1)
+            {
+                _crowds.Remove(place.Address);
+            }
+            else if (own.Count == 0)
             {
                 _ofAddress.Remove(place.Address);
             }
