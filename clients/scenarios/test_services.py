@@ -40,6 +40,18 @@ class Services(Scenario):
         services.do("discover", self.app, "prod")
         services.do("instances", gives=[])
 
+    def test_polls_keep_an_instance_registered_until_its_process_freezes(self):
+        self.publish(size=1, filler="x" * 500)
+        clients = self.subscribe()
+        clients.do("register", self.app, "prod")
+        for size in (13, 2):  # The second patch changes settings that were rejected.
+            self.publish(size=size, filler="x" * 500)
+        clients.until("size", 2)
+        until(lambda: self.registered("state"), each(["passing"]))
+
+        with clients.frozen():
+            until(lambda: ["passing", False] in self.registered("state", "held").values(), False)
+
     def test_calls_are_spread_over_the_instances_of_one_environment(self):
         def answers():
             rounds = [clients.ask("call", self.app, "prod", "/items/a%2Fb?n=1") for _ in range(30)]

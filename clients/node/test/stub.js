@@ -21,6 +21,8 @@ export async function until(holds) {
 export class Stub {
   /** A body for the last part of each path. A text is the code of a refusal, and no entry an outage. */
   answers = { goodbye: {} };
+  /** It comes before each answer. */
+  prefix = "";
   requests = [];
   warnings = [];
   #clients = [];
@@ -63,8 +65,9 @@ export class Stub {
     if (Number(query.wait)) await setTimeout(20); // Otherwise a client's long polls would keep a core busy.
     const answer = this.answers[name];
     const isRefusal = typeof answer === "string";
-    this.requests.push({ call: `${request.method} ${name}`, ...query, ...JSON.parse(body || "{}") });
+    const port = request.socket.remotePort;
+    this.requests.push({ call: `${request.method} ${name}`, port, ...query, ...JSON.parse(body || "{}") });
     response.writeHead(isRefusal ? 403 : answer ? 200 : 503);
-    response.end(JSON.stringify(isRefusal ? { code: answer, remedy: "" } : (answer ?? {})));
+    response.end(this.prefix + JSON.stringify(isRefusal ? { code: answer, remedy: "" } : (answer ?? {})));
   }
 }

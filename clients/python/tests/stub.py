@@ -40,6 +40,7 @@ class Stub(http.server.ThreadingHTTPServer):
             self.server.requests.append({"call": f"{self.command} {name}", **query, **body})
             self.send_response_only(503 if answer is None else 403 if isinstance(answer, str) else 200)
             self.end_headers()
+            self.wfile.write(self.server.prefix)
             self.wfile.write(json.dumps({"code": answer, "remedy": ""} if isinstance(answer, str) else answer).encode())
 
         do_GET = do_POST = do_PUT = do_DELETE = respond
@@ -48,6 +49,7 @@ class Stub(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), self.Handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.answers: dict[str, Any] = {"goodbye": {}}
+        self.prefix = b""  # It comes before each answer.
         self.requests: list[dict[str, Any]] = []
         threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
 

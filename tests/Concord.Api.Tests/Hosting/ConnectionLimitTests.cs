@@ -248,6 +248,32 @@ public sealed class ConnectionLimitTests
         sockets.ForEach(socket => socket.Dispose());
     }
 
+    [Fact]
+    public async Task A_nearly_full_server_keeps_no_connection_open_between_requests()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var server = await ConcordServer.StartAsync(
+            new()
+            {
+                ListenClientUrls = [new("http://127.0.0.1:0")],
+                MaxConnections = 32,
+                LogLevel = Microsoft.Extensions.Logging.LogLevel.Error,
+            }
+        );
+        List<HttpClient> clients = [];
+        List<bool> closes = [];
+
+        for (var i = 0; i < 31; i++)
+        {
+            clients.Add(new());
+            using var response = await clients[i].GetAsync(new Uri(server.ClientUrls[0], "v1/services"), cancellation);
+            closes.Add(response.EnsureSuccessStatusCode().Headers.ConnectionClose == true);
+        }
+
+        Assert.Equal(30, closes.IndexOf(true));
+        clients.ForEach(static client => client.Dispose());
+    }
+
     [Theory]
     [InlineData(16L << 30, 1024L, 464)]
     [InlineData(16L << 30, 100L, 64)]

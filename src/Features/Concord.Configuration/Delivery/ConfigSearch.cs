@@ -49,22 +49,9 @@ internal sealed class ConfigSearch(string[] words, int most)
             state.Checkpoint();
             var elsewhere = words.Where(word => !Holds(head.Path.Text, word)).ToList();
             var asWritten = WrittenValues.Of(state, head);
-            foreach (var setting in FlatSettings.Of(state.Tree(head)))
+            foreach (var setting in FlatSettings.Of(state.Tree(head), one => IsFound(one, elsewhere)))
             {
-                // A long word that nearly matches everywhere takes seconds in one document.
-                state.Checkpoint();
-
                 var value = setting.Value.Text;
-                state.ValueRead?.Invoke(value);
-                var isFound =
-                    elsewhere.Count > 0
-                        ? elsewhere.TrueForAll(word => KeySearch.Matches(setting.Key, value, word))
-                        : Array.Exists(words, word => KeySearch.Matches(setting.Key, value, word));
-                if (!isFound)
-                {
-                    continue;
-                }
-
                 if (found.Count == most || characters > ConfigLimits.HeldCharacters)
                 {
                     return (found, true);
@@ -76,6 +63,18 @@ internal sealed class ConfigSearch(string[] words, int most)
         }
 
         return (found, false);
+
+        bool IsFound(FlatSetting setting, List<string> elsewhere)
+        {
+            // A long word that nearly matches everywhere takes seconds in one document.
+            state.Checkpoint();
+
+            var value = setting.Value.Text;
+            state.ValueRead?.Invoke(value);
+            return elsewhere.Count > 0
+                ? elsewhere.TrueForAll(word => KeySearch.Matches(setting.Key, value, word))
+                : Array.Exists(words, word => KeySearch.Matches(setting.Key, value, word));
+        }
 
         static bool Holds(string text, string word) => text.Contains(word, StringComparison.OrdinalIgnoreCase);
     }

@@ -14,8 +14,7 @@ internal static class CredentialNote
     {
         var written = keys.ToHashSet(KeyText.Identity);
         var found = FlatSettings
-            .Of(tree)
-            .Where(one => (keys.Count == 0 || written.Contains(one.Key)) && IsCredential(one.Key, one.Value.Text))
+            .Of(tree, one => (keys.Count == 0 || written.Contains(one.Key)) && IsCredential(one.Key, one.Value.Text))
             .Select(static one => $"'{ConfigNames.Shorten(one.Key)}'")
             .ToList();
         if (found.Count > 0)

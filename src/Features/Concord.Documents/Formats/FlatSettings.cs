@@ -9,10 +9,16 @@ public static class FlatSettings
     /// The values of a tree, in byte order of their keys. An empty object or list is a setting too, with an empty
     /// value.
     /// </summary>
-    public static List<FlatSetting> Of(ConfigNode root)
+    /// <param name="isWanted">Only these are sorted and returned.</param>
+    public static List<FlatSetting> Of(ConfigNode root, Func<FlatSetting, bool>? isWanted = null)
     {
         var settings = new List<FlatSetting>();
         Collect(root, null, settings);
+        if (isWanted is not null)
+        {
+            settings.RemoveAll(one => !isWanted(one));
+        }
+
         settings.Sort(static (a, b) => KeyText.ByteOrder.Compare(a.Key, b.Key));
         return settings;
     }
