@@ -372,7 +372,9 @@ public sealed class DocumentReaderTests
     internal void Twice_the_text_takes_twice_the_memory(ConfigFormat format, string head, string part, string tail)
     {
         var (one, two) = (Text(4_000), Text(8_000));
-        _ = Read(format, one);
+
+        // The text differs, because the tree of the same one would only be copied.
+        _ = Read(format, Text(3_999));
 
         var small = AllocatedBy(() => Read(format, one));
         var large = AllocatedBy(() => Read(format, two));

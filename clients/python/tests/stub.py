@@ -29,6 +29,7 @@ class Stub(http.server.ThreadingHTTPServer):
 
     class Handler(http.server.BaseHTTPRequestHandler):
         server: "Stub"
+        protocol_version = "HTTP/1.1"
 
         def respond(self) -> None:
             url = urlsplit(self.path)
@@ -37,11 +38,15 @@ class Stub(http.server.ThreadingHTTPServer):
             if query.get("wait", "0") != "0":
                 time.sleep(0.02)  # Otherwise a client's long polls would keep a core busy.
             answer = self.server.answers.get(name)
-            self.server.requests.append({"call": f"{self.command} {name}", **query, **body})
+            self.server.requests.append(
+                {"call": f"{self.command} {name}", "port": self.client_address[1], **query, **body}
+            )
+            text = json.dumps({"code": answer, "remedy": ""} if isinstance(answer, str) else answer)
+            content = self.server.prefix + text.encode()
             self.send_response_only(503 if answer is None else 403 if isinstance(answer, str) else 200)
+            self.send_header("Content-Length", str(len(content)))
             self.end_headers()
-            self.wfile.write(self.server.prefix)
-            self.wfile.write(json.dumps({"code": answer, "remedy": ""} if isinstance(answer, str) else answer).encode())
+            self.wfile.write(content)
 
         do_GET = do_POST = do_PUT = do_DELETE = respond
 

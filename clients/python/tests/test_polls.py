@@ -46,6 +46,17 @@ class PollTests(StubTest):
 
         self.assertEqual([self.stub.requests[-1][name] for name in ("renew", "generation")], ["shop/a", "7"])
 
+    def test_polls_keep_their_connection_and_forget_a_closed_registration(self) -> None:
+        self.stub.answers.update(a={"generation": 7, "ttlSeconds": 300}, state={})
+        client = self.client()
+        client.register("shop", "http://[::1]:81", id="a", drain_time=0).close()
+
+        client.subscribe("shop/prod", dict)
+
+        self.stub.await_requests("POST poll")
+        self.assertEqual(len(set(self.stub.sent("POST poll", "port")[1:])), 1)
+        self.assertEqual(set(self.stub.sent("POST poll", "renew")), {None})
+
     def test_one_poll_of_the_process_that_has_registered_holds_a_registration(self) -> None:
         schedule = Renewals("shop", "a")
         schedule.granted(7, 100)

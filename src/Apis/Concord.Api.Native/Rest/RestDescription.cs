@@ -33,6 +33,9 @@ internal static class RestDescription
         ["workload"] = "A name that the instance keeps over a restart, such as that of its host.",
         ["validator"] = "Identifies the code that validates the settings. A poller that sends it answers questions.",
         ["pid"] = "The process id of the instance.",
+        ["base"] = "With typed values: the version of the last settings received. The answer may then be a patch.",
+        ["renew"] = "SERVICE/ID of a registration with this 'generation', which the poll renews while it waits.",
+        ["renewIn"] = "The time until the first renewal. Default: at once.",
         ["format"] = "The format of the document.",
         ["references"] =
             "What '${…}' in the document means: keep leaves it as it is, for the program that reads the document; "

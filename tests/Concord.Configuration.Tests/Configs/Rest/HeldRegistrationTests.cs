@@ -38,6 +38,7 @@ public sealed class HeldRegistrationTests
 
         await team.OkAsync("root", "config put shop/dev mode=new", "config publish shop/dev -m second");
 
+        Assert.Equal(["no"], changed.Headers.GetValues("X-Accel-Buffering"));
         var text = await changed.Content.ReadAsStringAsync(Cancellation);
         Assert.Equal((' ', "new"), (text[0], (string?)JsonNode.Parse(text)!["settings"]!["mode"]));
         var next = $"{Poll}&from={JsonNode.Parse(text)!["id"]}&{held}";
@@ -52,7 +53,7 @@ public sealed class HeldRegistrationTests
     [InlineData("tom", "renew=shop/a&{0}")]
     [InlineData("root", "renew=shop/a&generation=1")]
     [InlineData("root", "renew=shop/b&{0}")]
-    [InlineData("root", "renew=shop/a&{0}&renewIn=200s")]
+    [InlineData("root", "renew=shop/a&{0}&renewIn=1200s")]
     public async Task A_renewal_that_is_refused_or_not_due_is_not_confirmed(string user, string renewal)
     {
         await using var team = await StartAsync();
@@ -60,6 +61,28 @@ public sealed class HeldRegistrationTests
         renewal = renewal.Replace("{0}", generation, StringComparison.Ordinal);
 
         using var response = await SendAsync(team, user, $"{Poll}&{from}&wait=300ms&{renewal}");
+
+        Assert.StartsWith(
+            """{"id":""",
+            await response.Content.ReadAsStringAsync(Cancellation),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_persistent_instance_is_not_renewed()
+    {
+        await using var team = await StartAsync();
+        var (from, _) = await JoinAsync(team, ttlSeconds: 3000);
+        const string Instance = """{"endpoints":[{"scheme":"http","host":"b","port":80}],"persistent":true}""";
+        using var registered = await SendAsync(team, "root", "/v1/services/shop/instances/b", Instance);
+        var generation = JsonNode.Parse(await registered.Content.ReadAsStringAsync(Cancellation))!["generation"];
+
+        using var response = await SendAsync(
+            team,
+            "root",
+            $"{Poll}&{from}&wait=300ms&renew=shop/b&generation={generation}"
+        );
 
         Assert.StartsWith(
             """{"id":""",

@@ -36,7 +36,7 @@ internal sealed class HeldRegistration(HttpContext http, RegistryAccess access, 
                 Service = RegistryNames.Service(service, "renew"),
                 Id = RegistryNames.Id(id, "renew"),
                 Generation = generation,
-                DueIn = RegistryRest.Wait(request.RenewIn, "renewIn"),
+                DueIn = RegistryRest.Duration(request.RenewIn, "renewIn", RegistryLimits.TtlSecondsMax),
             }
             : throw SubscriberEndpoints.Invalid(
                 "'renew' does not name a registration.",

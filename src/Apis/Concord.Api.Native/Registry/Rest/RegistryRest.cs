@@ -551,20 +551,23 @@ internal static class RegistryRest
     /// <summary>
     /// Parses how long an answer may wait for a change, such as 30s, 500ms or 2m. Without a value, it does not wait.
     /// </summary>
-    internal static TimeSpan Wait(string? text, string field = "wait")
+    internal static TimeSpan Wait(string? text) => Duration(text, "wait", RegistryLimits.WaitSecondsMax);
+
+    /// <summary>Zero without a value.</summary>
+    internal static TimeSpan Duration(string? text, string field, int secondsMax)
     {
         if (string.IsNullOrEmpty(text))
         {
             return TimeSpan.Zero;
         }
 
-        return DurationText.TryParseOrSeconds(text, TimeSpan.FromSeconds(RegistryLimits.WaitSecondsMax), out var time)
+        return DurationText.TryParseOrSeconds(text, TimeSpan.FromSeconds(secondsMax), out var time)
             ? time
             : throw new RegistryException(
                 RegistryErrorCode.InvalidRequest,
                 $"'{ConfigNames.Shorten(text)}' is not a valid duration.",
                 field,
-                $"Write it as 30s or 500ms, at most {RegistryLimits.WaitSecondsMax}s."
+                $"Write it as 30s or 500ms, at most {secondsMax}s."
             );
     }
 }
