@@ -9,7 +9,7 @@ using Concord.Benchmarks.Http2;
 
 namespace Concord.Benchmarks.Fleet;
 
-/// <summary>Polls, reports and stays registered, with the requests and timeouts of the client for Go.</summary>
+/// <summary>Polls, reports and stays registered, with the requests and timeouts of the clients in other languages.</summary>
 internal sealed partial class PollInstance(FleetTarget target) : FleetInstance(target)
 {
     private const int TtlSeconds = 15;
@@ -39,12 +39,7 @@ internal sealed partial class PollInstance(FleetTarget target) : FleetInstance(t
 
     protected override async Task ServeAsync(DnsEndPoint member, CancellationToken cancellation)
     {
-        using var handler = new SocketsHttpHandler
-        {
-            UseProxy = false,
-            PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
-        };
-        using var http = new HttpClient(handler)
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false })
         {
             BaseAddress = new($"{(member is TlsEndPoint ? "https" : "http")}://{member.Host}:{member.Port}"),
             Timeout = Timeout.InfiniteTimeSpan,
@@ -56,11 +51,11 @@ internal sealed partial class PollInstance(FleetTarget target) : FleetInstance(t
         }
 
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task[] parts = [FollowAsync(http, ending.Token), StayRegisteredAsync(http, ending.Token)];
-        var failed = await Task.WhenAny(parts);
+        var registered = StayRegisteredAsync(http, ending.Token);
+        var following = FollowAsync(http, ending.Token);
+        await Task.WhenAny(registered, following);
         await ending.CancelAsync();
-        await Task.WhenAll(parts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await failed;
+        await Task.WhenAll(registered, following);
     }
 
     private async Task SignInAsync(HttpClient http, CancellationToken cancellation)
@@ -125,46 +120,73 @@ internal sealed partial class PollInstance(FleetTarget target) : FleetInstance(t
         }
     }
 
+    /// <summary>A failure here leaves the poll alone.</summary>
     private async Task StayRegisteredAsync(HttpClient http, CancellationToken cancellation)
     {
-        var path = $"/v1/services/fleet/instances/{_name}";
-        var instance = $$"""
-            {"environment":"prod","endpoints":[{"scheme":"http","host":"{{_name}}","port":80}],"ttlSeconds":{{TtlSeconds}}}
-            """;
         while (true)
         {
-            if (_generation == 0)
-            {
-                var lease = await CallAsync(http, HttpMethod.Put, path, instance, Limit, cancellation);
-                _generation = lease.GetProperty("generation").GetInt64();
-            }
-            else if (_due + _patience - Clock.Elapsed is { Ticks: > 0 } left)
+            if (_due + _patience - Clock.Elapsed is { Ticks: > 0 } left)
             {
                 await Task.Delay(left + TimeSpan.FromMilliseconds(1), cancellation);
                 continue;
             }
-            else
+
+            try
             {
-                await RenewAsync(http, $"{path}/renew?generation={_generation}", cancellation);
+                await RenewAsync(http, cancellation);
+                (_due, _patience, IsUp) = (Clock.Elapsed + Interval, TimeSpan.Zero, true);
             }
-
-            (_due, _patience, IsUp) = (Clock.Elapsed + Interval, TimeSpan.Zero, _generation != 0);
+            catch (HttpRequestException e) when (e.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict)
+            {
+                (_generation, Removals) = (0, Removals + 1);
+            }
+            catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
+            {
+                await Task.Delay(Interval * Random.Shared.NextDouble(), cancellation);
+            }
         }
     }
 
-    private async Task RenewAsync(HttpClient http, string path, CancellationToken cancellation)
+    private async Task RenewAsync(HttpClient http, CancellationToken cancellation)
     {
-        try
+        var path = $"/v1/services/fleet/instances/{_name}";
+        if (_generation != 0)
         {
-            await CallAsync(http, HttpMethod.Post, path, "", Interval, cancellation);
+            await CallAsync(
+                http,
+                HttpMethod.Post,
+                $"{path}/renew?generation={_generation}",
+                "",
+                Interval,
+                cancellation
+            );
+            return;
         }
-        catch (HttpRequestException e)
-            when (e.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Gone or HttpStatusCode.Conflict)
+
+        var endpoint = new
         {
-            (_generation, Removals) = (0, Removals + 1);
-        }
+            scheme = "http",
+            host = _name,
+            port = 80,
+        };
+        var instance = new
+        {
+            environment = "prod",
+            endpoints = new[] { endpoint },
+            ttlSeconds = TtlSeconds,
+        };
+        var lease = await CallAsync(
+            http,
+            HttpMethod.Put,
+            path,
+            JsonSerializer.Serialize(instance),
+            Limit,
+            cancellation
+        );
+        _generation = lease.GetProperty("generation").GetInt64();
     }
 
+    /// <summary>Its connection ends with it, as in the clients for Python and Node.</summary>
     private static async Task<JsonElement> CallAsync(
         HttpClient http,
         HttpMethod method,
@@ -180,6 +202,7 @@ internal sealed partial class PollInstance(FleetTarget target) : FleetInstance(t
         {
             Content = new StringContent(body, null, "application/json"),
         };
+        request.Headers.ConnectionClose = true;
         using var response = await http.SendAsync(request, limit.Token);
         return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(limit.Token);
     }
