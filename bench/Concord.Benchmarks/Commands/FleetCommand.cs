@@ -9,7 +9,6 @@ internal static class FleetCommand
     {
         var system = new Option<string>("--system") { Required = true }.AcceptOnlyFromAmong(
             "concord",
-            "polls",
             "etcd",
             "consul",
             "nacos"
@@ -89,7 +88,6 @@ internal static class FleetCommand
         {
             "etcd" => new EtcdInstance(target),
             "consul" => new ConsulInstance(target),
-            "polls" => new PollInstance(target),
             "nacos" => new NacosInstance(target),
             _ => new ConcordInstance(target),
         };

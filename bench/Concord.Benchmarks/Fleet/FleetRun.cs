@@ -12,8 +12,8 @@ internal sealed class FleetRun(FleetInstance[] fleet, FleetServer[] servers, Tim
 
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
-    /// <summary>Three heartbeats or one poll of each instance.</summary>
-    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(10);
+    /// <summary>Two heartbeats of each instance.</summary>
+    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(20.0 / 3);
 
     private Task[] _running = [];
     private double _usedBeforeStage;
