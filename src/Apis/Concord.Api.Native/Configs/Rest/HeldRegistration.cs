@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Api.Native.Registry;
 using Concord.Api.Native.Registry.Rest;
 using Concord.Registry.Model;
@@ -12,6 +13,9 @@ namespace Concord.Api.Native.Configs.Rest;
 internal sealed class HeldRegistration(HttpContext http, RegistryAccess access, TimeProvider time)
 {
     private static readonly byte[] Confirmation = " "u8.ToArray();
+
+    /// <summary>Renewals that are due at about the same time wake the threads once, and reach the leader together.</summary>
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
     public required string Service { get; init; }
 
@@ -74,7 +78,8 @@ internal sealed class HeldRegistration(HttpContext http, RegistryAccess access, 
     {
         if (delay > TimeSpan.Zero)
         {
-            await Task.WhenAny(waiting, Task.Delay(delay, time));
+            var aligned = (Tick * Math.Floor(delay / Tick)) + time.UntilTick(Tick);
+            await Task.WhenAny(waiting, Task.Delay(aligned, time));
         }
 
         return !waiting.IsCompleted;
