@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using Concord.Admission;
-using Concord.Api.Native.Rest;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Http.Calls;
