@@ -107,7 +107,8 @@ export class Transport {
 async function read(response: http.IncomingMessage, onSpace?: () => void): Promise<unknown> {
   const status = response.statusCode ?? 0;
   if (status === 204) return void response.resume();
-  const answer = await json(onSpace && status === 200 ? withSpaces(response, onSpace) : response).catch((error: unknown) => {
+  const chunks = onSpace && status === 200 ? withSpaces(response, onSpace) : response;
+  const answer = await json(chunks).catch((error: unknown) => {
     throw error instanceof SyntaxError ? new Error(`HTTP ${status}, without JSON`) : error;
   });
   if (status === 200) return answer;

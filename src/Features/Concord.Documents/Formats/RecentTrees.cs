@@ -72,7 +72,7 @@ internal sealed class RecentTrees
 
     private sealed record Entry(ConfigDocument Document, bool IsNew, ConfigNode Tree, int Characters)
     {
-        /// <summary>The stricter checks only refuse, so a tree that has passed them is that of a lenient reading too.</summary>
+        /// <summary>The stricter checks only refuse, so their tree also serves a lenient reading.</summary>
         public bool Serves(ConfigDocument other, bool isNew) =>
             (IsNew || !isNew)
             && (!Document.IsReleased || other.IsReleased)

@@ -131,8 +131,11 @@ public sealed class HeldRegistrationTests
             await ParameterAsync(registered, "generation", "generation")
         );
 
-        static async Task<string> ParameterAsync(HttpResponseMessage response, string name, string member) =>
-            $"{name}={JsonNode.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(Cancellation))![member]}";
+        static async Task<string> ParameterAsync(HttpResponseMessage response, string name, string member)
+        {
+            var text = await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(Cancellation);
+            return $"{name}={JsonNode.Parse(text)![member]}";
+        }
     }
 
     /// <summary>Returns with the headers, which a poll sends with its first confirmation.</summary>

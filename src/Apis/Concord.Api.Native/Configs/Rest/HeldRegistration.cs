@@ -14,7 +14,7 @@ internal sealed class HeldRegistration(HttpContext http, RegistryAccess access, 
 {
     private static readonly byte[] Confirmation = " "u8.ToArray();
 
-    /// <summary>Renewals that are due at about the same time wake the threads once, and reach the leader together.</summary>
+    /// <summary>Renewals that are due within it wake the threads once, and reach the leader together.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
     public required string Service { get; init; }
