@@ -2,14 +2,14 @@
 # Concord's main job beside etcd and Consul: a fleet starts at once, follows a change, and survives a restart.
 # Writes bench/results/fleet.md in about ten minutes. Needs etcd, etcdctl, openssl, curl and Consul (conda-forge).
 #
-# Variables: SYSTEMS ("concord nacos etcd consul"; nacos is Concord with Nacos clients, only plain),
+# Variables: SYSTEMS ("concord polls nacos etcd consul"; polls and nacos are Concord with other clients, nacos only plain),
 # INSTANCES (10000), MODES ("plain secure"), LIMIT (60 seconds for
 # each step), SIGNAL (TERM or KILL), MEMBERS (1; more are restarted one by one, not for Consul), OUT, SKIP_BUILD,
-# OTHER (a second concord-server, such as the last release, for the systems concord-other and nacos-other).
+# OTHER (a second concord-server, such as the last release, for the systems concord-other, polls-other and nacos-other).
 . "$(dirname "$0")/lib.sh"
 
 build
-SYSTEMS="${SYSTEMS:-concord nacos etcd consul}"
+SYSTEMS="${SYSTEMS:-concord polls nacos etcd consul}"
 OUT="${OUT:-$ROOT/bench/results/fleet}"
 export MEMBERS="${MEMBERS:-1}" PASSWORD=5b0e7c1a-8d43-4f69-9c27-0a1f3e6d8b54 CHECKPOINT_DISABLE=1 CONCORD WORK
 export SSL_CERT_FILE="$WORK/cert.pem" ETCDCTL_CACERT="$WORK/cert.pem" CURL_CA_BUNDLE="$WORK/cert.pem"
@@ -56,9 +56,10 @@ Each instance has its own connection, reads and follows 500 keys, and stays regi
 A row ends at the first step that took over ${LIMIT:-60} s.
 
 Only Concord's instances have timeouts and report each change as applied. Consul's instances do not register and share one
-token, so its idle cost is not comparable. *nacos* is Concord with the calls and frames of Nacos' Java client. etcd hashes
-passwords at its lowest cost, and etcd 3.4 is slow with TLS. Debian and conda-forge have only old versions of etcd and Consul,
-so newer ones may do better.
+token, so its idle cost is not comparable. *concord* has the calls of the .NET client. *polls* is Concord with the requests
+of the clients for Go, Java, Python and Node, and their time to live of 15 s. *nacos* is Concord with the calls and frames of
+Nacos' Java client. etcd hashes passwords at its lowest cost, and etcd 3.4 is slow with TLS. Debian and conda-forge have only
+old versions of etcd and Consul, so newer ones may do better.
 
 *Idle* is the share of one processor, from 5 s after the start. *Memory* is the growth of the resident size for each
 instance. *Change* lasts until the last instance has one new value (median of up to five). *In all* is the resident size after

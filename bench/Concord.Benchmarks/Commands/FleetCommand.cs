@@ -11,7 +11,8 @@ internal static class FleetCommand
             "concord",
             "etcd",
             "consul",
-            "nacos"
+            "nacos",
+            "polls"
         );
         var members = new Option<string>("--endpoints") { Description = "The members, with commas.", Required = true };
         var instances = new Option<int>("--instances") { DefaultValueFactory = _ => 1000 };
@@ -88,6 +89,7 @@ internal static class FleetCommand
         {
             "etcd" => new EtcdInstance(target),
             "consul" => new ConsulInstance(target),
+            "polls" => new PollInstance(target),
             "nacos" => new NacosInstance(target),
             _ => new ConcordInstance(target),
         };

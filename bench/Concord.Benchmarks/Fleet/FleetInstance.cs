@@ -13,6 +13,9 @@ internal abstract class FleetInstance(FleetTarget target)
 {
     private static readonly SemaphoreSlim Starting = new(1);
 
+    /// <summary>The client's side of a handshake costs most. With more, they would time out in the generator.</summary>
+    private static readonly SemaphoreSlim Handshakes = new(64);
+
     public bool IsUp { get; protected set; }
 
     public int Member { get; private set; } = Random.Shared.Next(target.Members.Length);
@@ -27,6 +30,8 @@ internal abstract class FleetInstance(FleetTarget target)
     public int Disconnections { get; private set; }
 
     public string LastError { get; private set; } = "";
+
+    protected string Name { get; } = $"pod-{Guid.NewGuid():n}"[..20];
 
     protected FleetTarget Target => target;
 
@@ -63,6 +68,26 @@ internal abstract class FleetInstance(FleetTarget target)
             // The backoff of a registration in Concord's client.
             var seconds = Math.Min(0.2 * Math.Pow(2, failures), 3.3) * Random.Shared.NextDouble();
             await Task.Delay(TimeSpan.FromSeconds(seconds), cancellation);
+        }
+    }
+
+    /// <summary>The time limit begins when the generator has room for a handshake.</summary>
+    protected static async Task<T> DialAsync<T>(
+        DnsEndPoint member,
+        TimeSpan limit,
+        Func<CancellationToken, Task<T>> connect
+    )
+    {
+        var permits = member is TlsEndPoint ? Handshakes : null;
+        await (permits?.WaitAsync() ?? Task.CompletedTask);
+        try
+        {
+            using var timeout = new CancellationTokenSource(limit);
+            return await connect(timeout.Token);
+        }
+        finally
+        {
+            permits?.Release();
         }
     }
 

@@ -12,8 +12,8 @@ internal sealed class FleetRun(FleetInstance[] fleet, FleetServer[] servers, Tim
 
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
-    /// <summary>Two heartbeats of each instance.</summary>
-    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(20.0 / 3);
+    /// <summary>Three heartbeats or one poll of each instance.</summary>
+    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(10);
 
     private Task[] _running = [];
     private double _usedBeforeStage;
@@ -47,6 +47,10 @@ internal sealed class FleetRun(FleetInstance[] fleet, FleetServer[] servers, Tim
         report($"{change.TotalMilliseconds:f0} ms{(lost == 0 ? "" : $", {lost} connections lost")}");
         report($"{Mebibytes:f0} MiB");
         EndStage("changes");
+        if (lost > 0)
+        {
+            Output.Progress($"a connection was lost: {fleet.MaxBy(static one => one.Disconnections)!.LastError}");
+        }
 
         var longest = TimeSpan.Zero;
         foreach (var (index, server) in servers.Index())

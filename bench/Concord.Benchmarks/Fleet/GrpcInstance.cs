@@ -19,12 +19,7 @@ internal abstract class GrpcInstance(FleetTarget target) : FleetInstance(target)
     /// <summary>All instances get the same first message, and parsing it for each would slow the server down.</summary>
     private static readonly ConcurrentDictionary<int, (byte[] Bytes, IMessage Message)> Parsed = [];
 
-    /// <summary>The client's side of a handshake costs most. With more, they would time out in the generator.</summary>
-    private static readonly SemaphoreSlim Handshakes = new(64);
-
     private string? _token;
-
-    protected string Name { get; } = $"pod-{Guid.NewGuid():n}"[..20];
 
     /// <summary>How long the client waits for a TLS handshake, and for a response.</summary>
     protected abstract (TimeSpan Handshake, TimeSpan Response) Timeouts { get; }
@@ -101,20 +96,10 @@ internal abstract class GrpcInstance(FleetTarget target) : FleetInstance(target)
         return stream;
     }
 
-    private async Task<Http2Connection> ConnectAsync(DnsEndPoint member)
-    {
-        var permits = member is TlsEndPoint ? Handshakes : null;
-        await (permits?.WaitAsync() ?? Task.CompletedTask);
-        try
-        {
-            using var timeout = new CancellationTokenSource(permits is null ? Timeouts.Response : Timeouts.Handshake);
-            return await Http2Connection.ConnectAsync(member, isOneOfMany: true, timeout.Token);
-        }
-        finally
-        {
-            permits?.Release();
-        }
-    }
+    private Task<Http2Connection> ConnectAsync(DnsEndPoint member) =>
+        DialAsync(member, member is TlsEndPoint ? Timeouts.Handshake : Timeouts.Response, timeout =>
+            Http2Connection.ConnectAsync(member, isOneOfMany: true, timeout)
+        );
 
     private async Task<string?> SignInAsync(Http2Connection connection, string user, string? token)
     {

@@ -63,22 +63,17 @@ internal sealed class Http2Connection : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var stream = await Dialer.ConnectAsync(endpoint, SslApplicationProtocol.Http2, cancellation);
         try
         {
-            await socket.ConnectAsync(endpoint, cancellation);
-            var stream = new NetworkStream(socket, ownsSocket: true);
-            var connection = new Http2Connection(
-                endpoint is TlsEndPoint tls ? await SecureAsync(stream, tls, cancellation) : stream,
-                $"{endpoint.Host}:{endpoint.Port}"
-            );
+            var connection = new Http2Connection(stream, $"{endpoint.Host}:{endpoint.Port}");
             connection.Open(isOneOfMany ? SmallReceiveBufferBytes : ReceiveBufferBytes);
             await connection._settingsReceived.Task.WaitAsync(cancellation);
             return connection;
         }
         catch
         {
-            socket.Dispose();
+            await stream.DisposeAsync();
             throw;
         }
     }
@@ -140,19 +135,6 @@ internal sealed class Http2Connection : IAsyncDisposable
         }
 
         FlushUnlessReading();
-    }
-
-    private static async Task<Stream> SecureAsync(Stream stream, TlsEndPoint endpoint, CancellationToken cancellation)
-    {
-        var secure = new SslStream(stream);
-        var options = new SslClientAuthenticationOptions
-        {
-            TargetHost = endpoint.Host,
-            ApplicationProtocols = [SslApplicationProtocol.Http2],
-            CertificateChainPolicy = endpoint.Trust,
-        };
-        await secure.AuthenticateAsClientAsync(options, cancellation);
-        return secure;
     }
 
     private void Open(int receiveBufferBytes)
