@@ -14,7 +14,11 @@ namespace Concord.Api;
 /// Charges each request with its headers, body and response to the budget of its <see cref="EndpointPolicy"/>, and
 /// refuses it if the client has used up its share.
 /// </summary>
-public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<AdmissionMiddleware> logger)
+public sealed class AdmissionMiddleware(
+    AdmissionControl admission,
+    IHostApplicationLifetime lifetime,
+    ILogger<AdmissionMiddleware> logger
+)
 {
     /// <summary>
     /// HTTP/1 reads no further request while a call is open. Its connection may then have 64 KiB of requests and
@@ -99,6 +103,11 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<Admi
         {
             await next(http).ConfigureAwait(false);
             await response.EndAsync().ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException) when (lifetime.ApplicationStopped.IsCancellationRequested)
+        {
+            // The request was still queued when the server disposed of its services. Its client asks another member.
+            http.Abort();
         }
         finally
         {

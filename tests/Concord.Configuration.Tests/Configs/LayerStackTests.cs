@@ -3,10 +3,13 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Concord.Admission;
 using Concord.Configuration.Delivery;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
+using Concord.Documents.Merging;
 using Concord.Documents.Model;
+using Concord.Protocol.V1;
 
 namespace Concord.Tests.Configs;
 
@@ -30,6 +33,7 @@ public sealed class LayerStackTests
         "$${x ${b}",
         "$$${a}",
         "${c.d}",
+        "(secret-0123456789ab)",
     ];
 
     [Fact]
@@ -50,6 +54,7 @@ public sealed class LayerStackTests
             Assert.Equal(Describe(plain.Hiding(IsOwn)), Describe(view.Hiding(IsOwn)));
             Assert.Equal((seed, PlainVersion(plain)), (seed, view.Version));
             Assert.Equal(view.Settings, Enumerable.Range(0, view.Settings.Count).Select(i => view.Settings[i]));
+            Assert.Equal(view.Settings.Where(HasMask), view.Settings.Masked);
             stacked += Math.Sign(view.SharedLayers.Count);
 
             IEnumerable<(int, object)> Describe(ResolvedView one) =>
@@ -63,6 +68,80 @@ public sealed class LayerStackTests
         Assert.InRange(stacked, 150, 950);
 
         static bool IsOwn(ConfigPath path) => path.Application == "shop";
+
+        static bool HasMask(ResolvedSetting one) => SecretMask.IsIn(one.Value) || SecretMask.IsIn(one.Raw.Text);
+    }
+
+    /// <summary>A release without such a sign is not checked for roles that it locks out.</summary>
+    [Fact]
+    public async Task A_view_gets_secrets_from_a_further_layer_only_if_the_changed_keys_show_a_sign()
+    {
+        await using var centre = new ConfigCentre();
+        var (withoutSign, withNewSecret) = (0, 0);
+        for (var seed = 0; seed < 3_000; seed++)
+        {
+            var random = new Random(seed);
+            var layers = Array.ConvertAll(Paths, _ => Group(random, 1));
+            var (before, changed) = (Documents(), random.Next(Paths.Length));
+            foreach (var (name, value) in Group(random, 1).OrderBy(_ => random.Next()).Take(1))
+            {
+                layers[changed].Remove(name.ToUpperInvariant());
+                layers[changed].Remove(name.ToLowerInvariant());
+                layers[changed][name] = value?.DeepClone();
+            }
+
+            var after = Documents();
+            if (IsMalformed(before[changed]) || IsMalformed(after[changed]))
+            {
+                continue;
+            }
+
+            var hasSign = KeyDiff
+                .Of(
+                    ConfigCentre.Path(Paths[changed]),
+                    new(ConfigFormat.Json, before[changed]),
+                    new(ConfigFormat.Json, after[changed])
+                )
+                .Any(static one => HarmSigns.MayAddSecret(one, reachesSecrets: true));
+            var isNew = SecretLayers(after).Except(SecretLayers(before)).Any();
+
+            Assert.True(hasSign || !isNew, $"Seed {seed}: {string.Join('\n', [.. before, after[changed]])}");
+            (withoutSign, withNewSecret) = (withoutSign + (hasSign ? 0 : 1), withNewSecret + (isNew ? 1 : 0));
+
+            // No two documents have the same mask.
+            string[] Documents() =>
+                [
+                    .. layers.Select(
+                        static (one, i) => one.ToJsonString().Replace("ab)", $"a{i})", StringComparison.Ordinal)
+                    ),
+                ];
+        }
+
+        Assert.InRange(withoutSign, 1_000, 3_000);
+        Assert.InRange(withNewSecret, 30, 3_000);
+
+        static bool IsMalformed(string json) =>
+            Record.Exception(() => new ConfigDocument(ConfigFormat.Json, json).Parse("")) is ConfigException;
+
+        IEnumerable<ConfigPath> SecretLayers(string[] documents) =>
+            ViewSecrets.Of(ResolvedView.Of(Plan(centre, documents), ConfigCentre.Key("shop", "prod")))?.Sources ?? [];
+    }
+
+    [Fact]
+    public void A_flattened_layer_is_charged_once_and_until_its_document_is_replaced()
+    {
+        var (cache, path) = (new DocumentCache(), ConfigCentre.Path("shared/prod"));
+        var document = new ConfigDocument(ConfigFormat.Json, "{}");
+        var tree = cache.Get(path, 1, () => document);
+
+        cache.Attach((path, false), new(""), "of another tree", 1);
+        cache.Attach((path, false), tree, "too large", 1L << 40);
+        cache.Attach((path, false), tree, "flattened", 100);
+        cache.Attach((path, false), tree, "again", 1_000);
+
+        Assert.Equal(100, cache.AttachedBytes);
+        cache.Get(path, 2, () => document);
+        Assert.Equal(0, cache.AttachedBytes);
     }
 
     [Fact]

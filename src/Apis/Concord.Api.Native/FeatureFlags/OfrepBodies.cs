@@ -61,10 +61,21 @@ internal sealed record OfrepResult(
     string? ErrorDetails = null
 )
 {
+    private static readonly JsonElement True = JsonElement.Parse("true");
+    private static readonly JsonElement False = JsonElement.Parse("false");
+
     public static OfrepResult Of(string key, FlagResult result) =>
         result.Value is null
             ? new(key, ErrorCode: Word(result.Reason), ErrorDetails: result.Explanation)
-            : new(key, JsonElement.Parse(result.Value), Word(result.Reason), VariantOf(result), new(result.Enabled));
+            : new(key, ValueOf(result.Value), Word(result.Reason), VariantOf(result), new(result.Enabled));
+
+    private static JsonElement ValueOf(string json) =>
+        json switch
+        {
+            "true" => True,
+            "false" => False,
+            _ => JsonElement.Parse(json),
+        };
 
     /// <summary>The provider for Python fails without a variant.</summary>
     private static string VariantOf(FlagResult result) => result.Variant ?? (result.Enabled ? "on" : "off");

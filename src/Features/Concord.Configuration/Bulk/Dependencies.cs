@@ -42,12 +42,12 @@ internal sealed partial class Dependencies
         JoinForeignNames();
 
         // A schema judges the parts that the groups will become, so it comes last.
-        var scopes = context
+        var parts = context
             .Change.Paths.GroupBy(GroupOf)
-            .Select(static group => (group, Scopes: string.Join(' ', group.Select(ScopeOf).Distinct())))
-            .SelectMany(static one => one.group, static (one, path) => (path, one.Scopes))
+            .GroupBy(static group => string.Join(' ', group.Select(ScopeOf).Distinct()))
+            .SelectMany(static (part, number) => part.SelectMany(static group => group, (_, path) => (path, number)))
             .ToDictionary();
-        views.ForEach(view => JoinBySchema(view.scope, [.. view.Changes.GroupBy(one => scopes[one.Path])]));
+        views.ForEach(view => JoinBySchema(view.scope, [.. view.Changes.GroupBy(one => parts[one.Path])]));
     }
 
     private ConfigState[] States => [_context.Baseline, _context.After];

@@ -9,7 +9,7 @@ public sealed record FoundSetting(PublishedHead Head, string Key, string Value);
 
 /// <summary>
 /// Finds published settings that contain every word in their key, value or path, and at least one of them in the key or
-/// the value. It reads everything that the caller may read. The parsed documents are cached, so it only compares texts.
+/// the value. It reads everything that the caller may read. It parses only the documents whose text may match.
 /// </summary>
 internal sealed class ConfigSearch(string[] words, int most)
 {
@@ -48,6 +48,11 @@ internal sealed class ConfigSearch(string[] words, int most)
         {
             state.Checkpoint();
             var elsewhere = words.Where(word => !Holds(head.Path.Text, word)).ToList();
+            if (state.Document(head) is { } document && !MayHave(document, elsewhere))
+            {
+                continue;
+            }
+
             var asWritten = WrittenValues.Of(state, head);
             foreach (var setting in FlatSettings.Of(state.Tree(head), one => IsFound(one, elsewhere)))
             {
@@ -63,6 +68,11 @@ internal sealed class ConfigSearch(string[] words, int most)
         }
 
         return (found, false);
+
+        bool MayHave(ConfigDocument document, List<string> elsewhere) =>
+            elsewhere.Count > 0
+                ? elsewhere.TrueForAll(word => TextSearch.MayMatch(document, word))
+                : Array.Exists(words, word => TextSearch.MayMatch(document, word));
 
         bool IsFound(FlatSetting setting, List<string> elsewhere)
         {

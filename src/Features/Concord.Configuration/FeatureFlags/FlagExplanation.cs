@@ -7,7 +7,7 @@ internal static class FlagExplanation
 {
     public static (FlagReason Reason, string Text) Of(Flag flag, TargetingContext user, bool isOn, string? variant)
     {
-        var (reason, text) = OfConditions(flag, user);
+        var (reason, text) = OfConditions(flag, user, isOn);
         var definition = flag.Node.At("variants").Elements().Find(one => one.TextAt("name") == variant);
         var overrides = definition.Has("status_override", isOn ? "Enabled" : "Disabled");
         if (flag.Filters.Count > (flag.Audience is null ? 0 : 1) && flag.IsEnabled && !overrides)
@@ -31,7 +31,7 @@ internal static class FlagExplanation
         );
     }
 
-    private static (FlagReason, string) OfConditions(Flag flag, TargetingContext user)
+    private static (FlagReason, string) OfConditions(Flag flag, TargetingContext user, bool isOn)
     {
         if (!flag.IsEnabled)
         {
@@ -45,12 +45,16 @@ internal static class FlagExplanation
                 : (FlagReason.TargetingMatch, "");
         }
 
-        if (!flag.Includes(new() { Exclusion = audience.Exclusion, DefaultRolloutPercentage = 100 }, user))
+        // Each question to the library costs a hash.
+        if (
+            audience.Exclusion is { } exclusion
+            && !flag.Includes(new() { Exclusion = exclusion, DefaultRolloutPercentage = 100 }, user)
+        )
         {
             return (FlagReason.TargetingMatch, "The user is excluded.");
         }
 
-        if (flag.Includes(new() { Users = audience.Users }, user))
+        if (audience.Users?.Contains(user.UserId) == true)
         {
             return (FlagReason.TargetingMatch, "The user is listed.");
         }
@@ -65,8 +69,10 @@ internal static class FlagExplanation
 
         var percent = audience.DefaultRolloutPercentage;
         string[] others = percent > 0 ? [$"{FlagSummary.Percent(percent)} of all users"] : [];
+        var decidesAlone = flag is { Filters.Count: 1, Values.Count: 0 };
         return percent >= 100 ? (FlagReason.Static, "The flag is on for 100 % of users.")
-            : flag.Includes(audience, user) ? (FlagReason.Split, $"The user is within the {others[0]}.")
+            : (decidesAlone ? isOn : flag.Includes(audience, user))
+                ? (FlagReason.Split, $"The user is within the {others[0]}.")
             : groups.Count + others.Length == 0
                 ? (FlagReason.Static, "Neither the user nor a group of theirs is listed.")
             : (

@@ -25,6 +25,7 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     private long _effectBytesLeft = Math.Min(8 << 20, ProcessLimits.MemoryBytes / 128);
     private readonly Dictionary<Scope, bool> _goesBack = [];
     private readonly List<string> _warnings = [];
+    private ResolvedView? _lastView;
     private ImpactAnalysis? _analysis;
     private FollowedViews? _followed;
 
@@ -177,9 +178,9 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     /// </summary>
     internal ResolvedView ViewAfter(ViewKey key)
     {
-        if (!_views.TryGetValue(key, out var view))
+        if ((key.Equals(_lastView?.Key) ? _lastView : _views.GetValueOrDefault(key)) is not { } view)
         {
-            view = ResolvedView.Of(After, key);
+            _lastView = view = ResolvedView.Of(After, key);
             if (_viewBytesLeft > 0 && (_viewBytesLeft -= view.HeldBytes) > 0)
             {
                 _views.Add(key, view);

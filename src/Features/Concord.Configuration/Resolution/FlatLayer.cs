@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
+using Concord.Documents.Model;
 
 namespace Concord.Configuration.Resolution;
 
@@ -8,7 +10,10 @@ namespace Concord.Configuration.Resolution;
 /// </summary>
 internal sealed class FlatLayer
 {
-    /// <summary>The values are weak too, because only views are charged for their memory.</summary>
+    /// <summary>A setting and its running totals, without their texts.</summary>
+    private const int SettingBytes = 100;
+
+    /// <summary>The values are weak too. Only views and the cache of documents are charged for their memory.</summary>
     private static readonly ConditionalWeakTable<ConfigNode, WeakReference<FlatLayer?>> Known = [];
 
     private FlatLayer(ConfigNode tree)
@@ -41,12 +46,15 @@ internal sealed class FlatLayer
     /// <summary>The text is kept in UTF-16, and in UTF-8 for the hash.</summary>
     public long HeldBytes => ((long)ResolvedView.NodeBytes * Nodes) + (3 * TextBytes);
 
-    public static FlatLayer Of(ConfigNode tree)
+    /// <exception cref="ConfigException">The document is malformed.</exception>
+    public static FlatLayer Of(ConfigState state, PublishedHead head)
     {
+        var tree = state.Tree(head);
         var known = Known.GetValue(tree, static _ => new(null));
         if (!known.TryGetTarget(out var layer))
         {
             known.SetTarget(layer = new(tree));
+            state.Attach(head, tree, layer, (SettingBytes * layer.Count) + (3 * layer.TextBytes));
         }
 
         return layer;

@@ -126,7 +126,7 @@ internal sealed class LayerStack
         {
             try
             {
-                layers.Add(FlatLayer.Of(state.Tree(layer.Head)));
+                layers.Add(FlatLayer.Of(state, layer.Head));
             }
             catch (ConfigException)
             {

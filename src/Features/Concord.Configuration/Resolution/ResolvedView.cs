@@ -164,7 +164,7 @@ public sealed class ResolvedView
 
         var values = secrets.Open(state);
         var revealed = Settings
-            .Where(static one => SecretMask.IsIn(one.Value))
+            .Masked.Where(static one => SecretMask.IsIn(one.Value))
             .Where(IsWanted)
             .Select(Reveal)
             .ToArray();

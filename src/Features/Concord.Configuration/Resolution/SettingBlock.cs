@@ -26,11 +26,16 @@ internal sealed class SettingBlock
         for (var i = 0; i < settings.Length; i++)
         {
             _totals[i + 1] = _totals[i] + SizeOf(settings[i]);
-            HasMasks |= SecretMask.IsIn(settings[i].Raw.Text);
         }
     }
 
-    public bool HasMasks { get; }
+    /// <summary>The indexes of the settings that have a secret's mask, as written or through a reference.</summary>
+    public int[] Masked =>
+        field ??= [
+            .. Enumerable
+                .Range(0, Settings.Length)
+                .Where(i => SecretMask.IsIn(Settings[i].Raw.Text) || SecretMask.IsIn(Settings[i].Value)),
+        ];
 
     public ResolvedSetting[] Settings { get; }
 

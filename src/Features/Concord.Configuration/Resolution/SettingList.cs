@@ -42,8 +42,12 @@ public sealed class SettingList : IReadOnlyList<ResolvedSetting>
 
     internal int SliceCount => _slices.Length;
 
-    /// <summary>A shared block is searched only once.</summary>
-    internal bool MayHaveSecrets => Array.Exists(_slices, static slice => slice.Block.HasMasks);
+    /// <summary>The settings with the masks of secrets, in order. A shared block is searched only once.</summary>
+    internal IEnumerable<ResolvedSetting> Masked =>
+        from slice in _slices
+        where slice.Block.Masked.Length > 0
+        from index in slice.Block.Masked.Take(slice.MaskedBefore(slice.Start)..slice.MaskedBefore(slice.End))
+        select slice.At(index);
 
     public ResolvedSetting this[int index]
     {
@@ -187,6 +191,9 @@ public sealed class SettingList : IReadOnlyList<ResolvedSetting>
             var setting = Block.Settings[index];
             return Layer is { } layer ? setting with { Raw = setting.Raw with { Layer = layer } } : setting;
         }
+
+        public int MaskedBefore(int index) =>
+            Block.Masked.AsSpan().BinarySearch(index) is var found && found >= 0 ? found : ~found;
 
         /// <summary>How many of the first settings are the same for a client.</summary>
         public int CommonPrefixLength(Slice other, Func<ResolvedSetting, ResolvedSetting, bool>? isSameType)

@@ -22,17 +22,20 @@ public sealed record Layer(PublishedHead Head, LayerKind Kind);
 /// Which documents make up a view, lowest first: the imports in their order, then for each name in order the defaults
 /// of the application, its environment, and the overlays that match the labels. Overlays of the defaults are below
 /// those of the environment, and overlays with few labels below those with many. Equal ones are in the order of their
-/// texts. Each import is layered in the same way. Each layer may have <see cref="Sections"/> below it.
+/// texts. Each import is layered in the same way. Each layer may have <see cref="Sections"/> below it. Immutable.
 /// </summary>
 public sealed class ViewLayers
 {
+    /// <summary>The memory of a layer, a scope or a selector in these lists.</summary>
+    private const int PartBytes = 64;
+
     private readonly ViewKey _key;
-    private readonly List<Layer> _layers = [];
-    private readonly List<ViewProblem> _problems = [];
     private readonly HashSet<Scope> _scopes = [];
     private readonly HashSet<(string Name, string Value)> _askedLabels = [];
     private readonly List<Labels> _selectors = [];
-    private readonly List<Import> _imports = [];
+    private List<Layer> _layers = [];
+    private List<ViewProblem> _problems = [];
+    private List<Import> _imports = [];
 
     /// <summary>Withdrawn ones count: a service must not start with only the shared part of its settings.</summary>
     private bool _hasOwnHeads;
@@ -50,7 +53,7 @@ public sealed class ViewLayers
     public ViewAccess Access
     {
         get => field ??= new(_layers.Select(static layer => layer.Head.Path), _importer);
-        private init;
+        private set;
     }
 
     /// <summary>Each configuration that the key names is published, at least as an overlay.</summary>
@@ -91,6 +94,12 @@ public sealed class ViewLayers
     /// somebody follows the view.</param>
     internal static ViewLayers Of(ConfigState now, ViewKey key)
     {
+        now.Checkpoint();
+        if (now.Memo.Find<ViewLayers>(key) is { } known)
+        {
+            return known;
+        }
+
         var layers = new ViewLayers(key);
         var state = key.StateIn(now);
         layers.AddImports(state);
@@ -99,6 +108,12 @@ public sealed class ViewLayers
             var isPublished = layers.Add(state, key.Application, name, LayerKind.Default);
             layers._isUnknownEnvironment |= layers.IsServedByImports(name) && layers.IsUnknownEnvironment(state);
             layers.IsComplete &= isPublished || layers.IsServedByImports(name);
+        }
+
+        var parts = layers._layers.Count + layers._scopes.Count + layers._selectors.Count + layers._askedLabels.Count;
+        if (layers._problems.Count == 0 && (PartBytes * parts) + (4 * key.Text.Length) <= StateMemo.EntryBytes)
+        {
+            now.Memo.Keep(key, layers);
         }
 
         return layers;
@@ -121,8 +136,9 @@ public sealed class ViewLayers
     /// <summary>A separate step, because a release lists the layers of each importer several times.</summary>
     internal ViewLayers WithRetry(ConfigState state)
     {
-        Retry = _key.Release == 0 ? RetryMarkers.Newest(state, _scopes) : 0;
-        return this;
+        var copy = (ViewLayers)MemberwiseClone();
+        copy.Retry = _key.Release == 0 ? RetryMarkers.Newest(state, _scopes) : 0;
+        return copy;
     }
 
     /// <summary>
@@ -131,15 +147,14 @@ public sealed class ViewLayers
     /// </summary>
     internal ViewLayers WithoutUnusedImports()
     {
-        if (!IsComplete && _key.Names is [FlagDocuments.Name])
+        if (IsComplete || _key.Names is not [FlagDocuments.Name])
         {
-            _layers.Clear();
-            _problems.Clear();
-            _imports.Clear();
-            _importer = null;
+            return this;
         }
 
-        return this;
+        var copy = (ViewLayers)MemberwiseClone();
+        (copy._layers, copy._problems, copy._imports, copy._importer, copy.Access) = ([], [], [], null, new([]));
+        return copy;
     }
 
     /// <summary>True if a share gives the caller this layer. What is only planned opens nothing.</summary>
@@ -239,7 +254,7 @@ public sealed class ViewLayers
     {
         try
         {
-            return Imports.Parse(state.Document(head)!, _key.Application);
+            return state.ParseImports(head);
         }
         catch (ConfigException e)
         {

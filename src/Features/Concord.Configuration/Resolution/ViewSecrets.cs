@@ -22,13 +22,8 @@ internal sealed class ViewSecrets
     /// <summary>Null if there are none.</summary>
     public static ViewSecrets? Of(ResolvedView view)
     {
-        if (!view.Settings.MayHaveSecrets)
-        {
-            return null;
-        }
-
         var sources = new Dictionary<string, ConfigPath>();
-        foreach (var (_, _, raw) in view.Settings)
+        foreach (var (_, _, raw) in view.Settings.Masked)
         {
             foreach (var mask in SecretMask.AllIn(raw.Text))
             {
@@ -69,10 +64,8 @@ internal sealed class ViewSecrets
             static one => one.Key,
             one => state.Store.Get(SecretRecords.Value(one.Value, one.Key))
         );
-        var bytes = _view.Settings.Sum(one =>
-            KeyText.Bytes(one.Key) + KeyText.Bytes(one.Value) + SecretMask.AllIn(one.Value).Sum(Growth)
-        );
-        if (bytes > ConfigLimits.ViewBytes)
+        var growth = _view.Settings.Masked.Sum(one => SecretMask.AllIn(one.Value).Sum(Growth));
+        if (_view.Settings.Size.TextBytes + growth > ConfigLimits.ViewBytes)
         {
             throw new ConfigException(
                 new(

@@ -110,17 +110,11 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             // The files name each key, whoever has drafted it before.
             var confirmed = request.Confirmed.With(request.IsFromFiles ? [Harms.Others] : []);
             var view = Propose(state, targets, rollbackTo, request.Comment, actor, selection, confirmed);
-            view.Check.Context.Census = census;
-            var context = new ChangeContext(
-                state,
-                view.Check.Context.Change,
-                view.Check.Context.Request with
-                {
-                    IfPlan = request.Plan,
-                },
-                time.GetUtcNow()
+            var context = view.Check.Context;
+            context.Census = census;
+            new SeenPlanPolicy().Apply(
+                new(state, context.Change, context.Request with { IfPlan = request.Plan }, context.Time)
             );
-            new SeenPlanPolicy().Apply(context);
             ChangePipeline.Default.Validate(context);
 
             if (request.At is not null)

@@ -99,6 +99,8 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <summary>The revision in which stored versions were last pruned or rewritten; 0 if none ever was.</summary>
     public long HistoryRevision => store.Get(ConfigKeys.HistoryEdited.Span)?.ModRevision ?? 0;
 
+    internal StateMemo Memo => field ??= new();
+
     internal KeyHistory History => caches.History;
 
     internal FactHistory Facts => caches.Facts;
@@ -218,14 +220,28 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     {
         try
         {
-            return Document(head) is { } document
-                ? Concord.Documents.Formats.Imports.Parse(document, head.Path.Application)
-                : [];
+            return ParseImports(head);
         }
         catch (ConfigException)
         {
             return [];
         }
+    }
+
+    /// <exception cref="ConfigException">The list cannot be read.</exception>
+    internal IReadOnlyList<Import> ParseImports(PublishedHead head)
+    {
+        Checkpoint();
+        var memo = (_planned.ContainsKey(head.Path) ? this : _published ?? this).Memo;
+        if (memo.Find<IReadOnlyList<Import>>(head) is not { } imports)
+        {
+            imports = Document(head) is { } document
+                ? Concord.Documents.Formats.Imports.Parse(document, head.Path.Application)
+                : [];
+            memo.Keep(head, imports);
+        }
+
+        return imports;
     }
 
     /// <summary>Each import that a list names or has named, with the stored versions that name it.</summary>
@@ -470,6 +486,10 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
                 isStaged: head.Rollout != 0
             );
     }
+
+    /// <inheritdoc cref="DocumentCache.Attach"/>
+    internal void Attach(PublishedHead head, ConfigNode tree, object flattened, long bytes) =>
+        caches.Documents.Attach((head.Path, head.Rollout != 0), tree, flattened, bytes);
 
     /// <summary>Null if the configuration is not published.</summary>
     public ConfigDocument? PublishedDocument(ConfigPath path) => Head(path) is { } head ? Document(head) : null;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Concord.Admission;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
@@ -32,13 +33,24 @@ public sealed class DocumentCache
     /// </summary>
     private const int NodeCharacters = 32;
 
+    /// <summary>The flattened forms of a thousand applications with three environments need half of the most.</summary>
+    private static readonly long AttachedBytesMax = Math.Min(256 << 20, ProcessLimits.MemoryBytes / 64);
+
     private readonly ConcurrentDictionary<(ConfigPath Path, bool IsStaged), Entry> _trees = new();
     private long _characters;
+    private long _attachedBytes;
 
     /// <summary>Characters of the documents that are kept.</summary>
     internal long Characters => Interlocked.Read(ref _characters);
 
-    private sealed record Entry(long Revision, long History, ConfigNode Tree, int Characters);
+    internal long AttachedBytes => Interlocked.Read(ref _attachedBytes);
+
+    private sealed record Entry(long Revision, long History, ConfigNode Tree, int Characters)
+    {
+        public object? Attached { get; init; }
+
+        public long AttachedBytes { get; init; }
+    }
 
     /// <param name="revision">The revision of the document's release.</param>
     /// <param name="history">See <see cref="ConfigState.HistoryRevision"/>.</param>
@@ -68,6 +80,20 @@ public sealed class DocumentCache
         return tree;
     }
 
+    /// <summary>Keeps the flattened form of a cached tree alive as long as the tree, if there is room.</summary>
+    internal void Attach((ConfigPath, bool) slot, ConfigNode tree, object flattened, long bytes)
+    {
+        if (
+            AttachedBytes + bytes <= AttachedBytesMax
+            && _trees.GetValueOrDefault(slot) is { Attached: null } known
+            && known.Tree == tree
+            && _trees.TryUpdate(slot, known with { Attached = flattened, AttachedBytes = bytes }, known)
+        )
+        {
+            Interlocked.Add(ref _attachedBytes, bytes);
+        }
+    }
+
     private void Keep((ConfigPath, bool) slot, Entry? known, Entry entry)
     {
         if (known is null ? !_trees.TryAdd(slot, entry) : !_trees.TryUpdate(slot, entry, known))
@@ -75,6 +101,7 @@ public sealed class DocumentCache
             return;
         }
 
+        Interlocked.Add(ref _attachedBytes, -known?.AttachedBytes ?? 0);
         if (Interlocked.Add(ref _characters, entry.Characters - (known?.Characters ?? 0)) > CharactersMax)
         {
             foreach (var (old, dropped) in _trees)
@@ -82,6 +109,7 @@ public sealed class DocumentCache
                 if (_trees.TryRemove(KeyValuePair.Create(old, dropped)))
                 {
                     Interlocked.Add(ref _characters, -dropped.Characters);
+                    Interlocked.Add(ref _attachedBytes, -dropped.AttachedBytes);
                 }
             }
         }

@@ -9,7 +9,11 @@ public static partial class Credentials
         value is not ("" or ['$', '{', ..] or ['$', '$', '{', ..])
         && !Switch().IsMatch(value)
         && !value.Contains("ref{", StringComparison.Ordinal)
-        && (CredentialKey().IsMatch(key) || CredentialText().IsMatch(value));
+        && (
+            CredentialKey().IsMatch(key)
+            || Token().IsMatch(value)
+            || (value.AsSpan().ContainsAny("=:\"> ") && CredentialText().IsMatch(value))
+        );
 
     public static bool IsEncryptedBySops(string value) =>
         value.StartsWith("ENC[AES256_GCM,data:", StringComparison.Ordinal);
@@ -22,19 +26,23 @@ public static partial class Credentials
         @"(?:passw(?:or)?d|pwd|passphrase|secret|token|(?:\A|[:.])(?:pass|credential)|redis[-_:.]auth"
             + @"|(?:passwords|secrets|tokens):[0-9]+"
             + @"|(?:api|access|private|secret|sign(?:ing)?|aes|encrypt(?:ion)?)[-_:.]?key)\z",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.RightToLeft
     )]
     private static partial Regex CredentialKey();
 
+    /// <summary>Bearer tokens, and those of AWS, GitHub and Slack.</summary>
+    [GeneratedRegex(@"\A(?:AKIA[A-Z0-9]{16}|gh[pos]_\w{30}|xox[bp]-|Bearer [\w.~+/=-]+\z)")]
+    private static partial Regex Token();
+
     /// <summary>
-    /// Connection strings, URLs with a password, a password in JSON, in XML or on a line of its own, PEM keys, bearer
-    /// tokens, and those of AWS, GitHub and Slack.
+    /// Connection strings, URLs with a password, a password in JSON, in XML or on a line of its own, and PEM keys.
+    /// Each has one of the characters that the caller looks for first, because this search is slow.
     /// </summary>
     [GeneratedRegex(
         @"(?i:password|pwd|accountkey|sharedaccesskey)=(?!\$+\{)[^;&\s]|://[^/:@\s]*:(?!\$+\{)[^/@\s]+@"
             + @"|(?i:password|secret)(?:""\s*:\s*""|""\s+value=""|>(?:<!\[CDATA\[)?)(?!\$+\{)[^""<\s]"
             + @"|(?:\n|\A(?=.*\n))[ \t]*[\w.-]*(?i:password)[ \t]*[=:][ \t]*[""']?(?!\$+\{)[^""'\s]"
-            + @"|PRIVATE KEY-----|\A(?:AKIA[A-Z0-9]{16}|gh[pos]_\w{30}|xox[bp]-|Bearer [\w.~+/=-]+\z)",
+            + @"|PRIVATE KEY-----",
         RegexOptions.CultureInvariant
     )]
     private static partial Regex CredentialText();

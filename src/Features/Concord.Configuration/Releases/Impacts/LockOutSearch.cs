@@ -29,6 +29,7 @@ internal sealed class LockOutSearch(ChangeContext context)
     private readonly Dictionary<string, HashSet<string>> _importers = [];
     private readonly Dictionary<ViewKey, ViewAccess> _before = [];
     private readonly Dictionary<ViewKey, ViewAccess> _after = [];
+    private bool? _mayLockOut;
 
     private bool IsNeeded => context.Before.Store.Auth.IsEnabled;
 
@@ -68,9 +69,10 @@ internal sealed class LockOutSearch(ChangeContext context)
     /// <summary>The roles of services that may read an environment now, and may not afterwards.</summary>
     public IEnumerable<Denial> OfRoles(Scope scope)
     {
-        var roles = IsNeeded
-            ? ServiceRoles.In(context.Before.Store.Auth).Naming(scope.Application).Where(IsService).ToList()
-            : [];
+        var roles =
+            IsNeeded && (_mayLockOut ??= HarmSigns.MayLockOut(context))
+                ? ServiceRoles.In(context.Before.Store.Auth).Naming(scope.Application).Where(IsService).ToList()
+                : [];
         return from view in roles.Count == 0 ? [] : ReachedViews.Of(context, scope)
             from role in roles
             let denial = Deny(view, RightsOf(role.Set.Rights))
