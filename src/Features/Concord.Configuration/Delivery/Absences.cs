@@ -28,6 +28,11 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
     /// <summary>The absences that still hold: the instance is at no member, and has said no goodbye.</summary>
     public static IEnumerable<ConnectedInstance> Among(List<ConnectedInstance> absent, List<ConnectedInstance> present)
     {
+        if (absent.Count == 0)
+        {
+            return [];
+        }
+
         var ids = absent.Select(static one => one.Status.Instance.Id).ToHashSet();
         var back = present.Where(one => ids.Contains(one.Status.Instance.Id)).Select(static one => one.Key).ToHashSet();
         return from one in absent

@@ -225,7 +225,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
             isWanted =>
                 Processes.Counted(
                     WithAbsent((view, _) => isWanted(view))
-                        .All.Where(static one => one.Status.Presence is Presence.Connected or Presence.Refused)
+                        .All.FindAll(static one => one.Status.Presence is Presence.Connected or Presence.Refused)
                 ),
             others.Silent
         )

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Concord.Configuration.Releases.Impacts;
 using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
 
@@ -11,41 +12,57 @@ namespace Concord.Configuration.Delivery;
 internal static class Processes
 {
     /// <summary>Gives the subscribers of one process the same number.</summary>
-    public static Dictionary<ConnectedInstance, int> Number(IEnumerable<ConnectedInstance> all)
-    {
-        var numbers = new Dictionary<ConnectedInstance, int>(ReferenceEqualityComparer.Instance);
-        foreach (var same in all.GroupBy(static one => Origin.Of(one.Status)))
-        {
-            var first = numbers.Count;
-            if (same.Count() == 1)
-            {
-                numbers[same.First()] = first;
-                continue;
-            }
-
-            var taken = new Dictionary<string, int>();
-            foreach (var id in same.GroupBy(static one => one.Status.Instance.Id))
-            {
-                var names = id.SelectMany(static one => one.Status.View.Names).ToList();
-                var place = names.Max(name => (int?)taken.GetValueOrDefault(name)) ?? 0;
-                names.ForEach(name => taken[name] = place + 1);
-                foreach (var one in id)
-                {
-                    numbers[one] = first + place;
-                }
-            }
-        }
-
-        return numbers;
-    }
+    public static Dictionary<ConnectedInstance, int> Number(IEnumerable<ConnectedInstance> all) =>
+        new(
+            Of(all).SelectMany(static (process, number) => process.Select(one => KeyValuePair.Create(one, number))),
+            ReferenceEqualityComparer.Instance
+        );
 
     /// <summary>The subscribers of a process share their first id, so an impact counts and names it once.</summary>
-    public static IEnumerable<CountedInstance> Counted(IEnumerable<ConnectedInstance> all) =>
-        from pair in Number(all)
-        group pair.Key by pair.Value into process
-        let id = process.Select(static one => one.Status.Instance.Id).Min(StringComparer.Ordinal)!
-        from one in process
-        select one.Counted(id);
+    public static IEnumerable<CountedInstance> Counted(IEnumerable<ConnectedInstance> all)
+    {
+        foreach (var process in Of(all))
+        {
+            var id = process is [var only]
+                ? only.Status.Instance.Id
+                : process.Select(static one => one.Status.Instance.Id).Min(StringComparer.Ordinal)!;
+            foreach (var one in process)
+            {
+                yield return one.Counted(id);
+            }
+        }
+    }
+
+    /// <summary>A release waits for this. Most processes of a large fleet have one subscriber.</summary>
+    private static IEnumerable<List<ConnectedInstance>> Of(IEnumerable<ConnectedInstance> all)
+    {
+        var byOrigin = new Dictionary<Origin, List<ConnectedInstance>>(all.TryGetNonEnumeratedCount(out var n) ? n : 0);
+        foreach (var one in all)
+        {
+            (CollectionsMarshal.GetValueRefOrAddDefault(byOrigin, Origin.Of(one.Status), out _) ??= new(1)).Add(one);
+        }
+
+        return byOrigin.Values.SelectMany(static same => same.Count == 1 ? [same] : Divide(same));
+    }
+
+    private static List<List<ConnectedInstance>> Divide(List<ConnectedInstance> ofOneOrigin)
+    {
+        var (processes, taken) = (new List<List<ConnectedInstance>>(), new Dictionary<string, int>());
+        foreach (var id in ofOneOrigin.GroupBy(static one => one.Status.Instance.Id))
+        {
+            var names = id.SelectMany(static one => one.Status.View.Names).ToList();
+            var place = names.Max(name => (int?)taken.GetValueOrDefault(name)) ?? 0;
+            names.ForEach(name => taken[name] = place + 1);
+            if (place == processes.Count)
+            {
+                processes.Add([]);
+            }
+
+            processes[place].AddRange(id);
+        }
+
+        return processes;
+    }
 
     /// <param name="IsLost">A container's successor has the same host and process id.</param>
     private readonly record struct Origin(

@@ -12,6 +12,7 @@ public static partial class JsonNumber
     public static string? From(string text) =>
         text switch
         {
+            not [(>= '0' and <= '9') or '-' or '.', ..] => null,
             _ when IsMatch(text) => text,
             _ when !YamlNumber().IsMatch(text) => null,
             ['0', var radix, .. var digits] => Convert

@@ -15,6 +15,9 @@ internal sealed class SectionLayout
     private readonly Dictionary<SourceSection, ConfigDocument?> _readable;
     private readonly Dictionary<SourceSection, ConfigPath> _paths = [];
 
+    /// <summary>The condition that Spring finds in the readable text of a section.</summary>
+    private readonly Dictionary<SourceSection, ForeignPart> _parts = [];
+
     private readonly HashSet<ConfigPath> _ofOtherNames;
 
     /// <summary>The last number of a section in each layer.</summary>
@@ -125,8 +128,11 @@ internal sealed class SectionLayout
                     file.Format,
                     [
                         .. sections.Select(one =>
-                            _readable[one] is { } text
-                                ? ForeignValues.PartOf(_paths[one], text.Text, text.Format)!
+                            _readable[one] is not null
+                                ? _parts.GetValueOrDefault(one, new(_paths[one])) with
+                                {
+                                    Path = _paths[one],
+                                }
                                 : new(_paths[one], one.Profiles)
                         ),
                     ]
@@ -179,7 +185,7 @@ internal sealed class SectionLayout
     }
 
     /// <summary>The text in a form from which Concord reads the right settings. Null if there is none.</summary>
-    private static ConfigDocument? Readable(SourceSection section)
+    private ConfigDocument? Readable(SourceSection section)
     {
         var text = section.Text with { KeepsReferences = true };
         if (text.Format == ConfigFormat.Text)
@@ -200,6 +206,7 @@ internal sealed class SectionLayout
             && SpringKeys.TryParse(one)?.HasSettingsOf(wanted) is true
             && ForeignValues.PartOf(section.Home!, one.Text, one.Format) is { } part
             && (section.Profiles.Length == 0 || part.Profiles == section.Profiles)
+            && _parts.TryAdd(section, part)
         );
     }
 

@@ -9,6 +9,7 @@ namespace Concord.Configuration.Releases.Questions;
 /// <summary>What the instances have said about a change, as far as the caller may see it.</summary>
 internal sealed class Answers
 {
+    private readonly Dictionary<Scope, bool> _isListed = [];
     private readonly QuestionPlan _plan;
     private readonly List<CountedInstance> _accepted = [];
     private readonly List<CountedInstance> _rejected = [];
@@ -172,5 +173,10 @@ internal sealed class Answers
     private Tally TallyOf(List<CountedInstance> instances) => Tally.Of(instances.Select(one => (one.Id, MayList(one))));
 
     private bool MayList(CountedInstance instance) =>
-        Context.Before.Rights.MayReadSome(instance.View.Application, instance.View.Environment);
+        _isListed.TryGetValue(instance.View.Scope, out var known)
+            ? known
+            : _isListed[instance.View.Scope] = Context.Before.Rights.MayReadSome(
+                instance.View.Application,
+                instance.View.Environment
+            );
 }
