@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Concord.Admission;
 using Concord.Configuration.Delivery;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
@@ -74,7 +75,7 @@ public sealed class LayerStackTests
 
     /// <summary>A release without such a sign is not checked for roles that it locks out.</summary>
     [Fact]
-    public async Task A_view_gets_secrets_from_a_further_layer_only_if_the_changed_keys_show_a_sign()
+    public async Task A_view_gets_secrets_from_a_further_layer_only_if_the_change_shows_a_sign()
     {
         await using var centre = new ConfigCentre();
         var (withoutSign, withNewSecret) = (0, 0);
@@ -83,42 +84,55 @@ public sealed class LayerStackTests
             var random = new Random(seed);
             var layers = Array.ConvertAll(Paths, _ => Group(random, 1));
             var (before, changed) = (Documents(), random.Next(Paths.Length));
-            foreach (var (name, value) in Group(random, 1).OrderBy(_ => random.Next()).Take(1))
-            {
-                layers[changed].Remove(name.ToUpperInvariant());
-                layers[changed].Remove(name.ToLowerInvariant());
-                layers[changed][name] = value?.DeepClone();
-            }
-
+            Change(layers[changed], random);
             var after = Documents();
             if (IsMalformed(before[changed]) || IsMalformed(after[changed]))
             {
                 continue;
             }
 
-            var hasSign = KeyDiff
-                .Of(
-                    ConfigCentre.Path(Paths[changed]),
-                    new(ConfigFormat.Json, before[changed]),
-                    new(ConfigFormat.Json, after[changed])
-                )
-                .Any(static one => HarmSigns.MayAddSecret(one, reachesSecrets: true));
+            var change = new DocumentChange(
+                ConfigCentre.Path(Paths[changed]),
+                1,
+                new(ConfigFormat.Json, before[changed]),
+                new(ConfigFormat.Json, after[changed])
+            );
+            var keys = KeyDiff.Of(change.Path, change.Before, change.After);
+            var hasSign = HarmSigns.MayAddSecret(change, keys, reachesSecrets: true);
             var isNew = SecretLayers(after).Except(SecretLayers(before)).Any();
 
             Assert.True(hasSign || !isNew, $"Seed {seed}: {string.Join('\n', [.. before, after[changed]])}");
             (withoutSign, withNewSecret) = (withoutSign + (hasSign ? 0 : 1), withNewSecret + (isNew ? 1 : 0));
 
-            // No two documents have the same mask.
+            // Long lists end with a secret. No two documents have the same mask.
             string[] Documents() =>
                 [
                     .. layers.Select(
-                        static (one, i) => one.ToJsonString().Replace("ab)", $"a{i})", StringComparison.Ordinal)
+                        static (one, i) =>
+                            one.ToJsonString()
+                                .Replace("[0,1]", "[0,\"(secret-0123456789ab)\"]", StringComparison.Ordinal)
+                                .Replace("ab)", $"a{i})", StringComparison.Ordinal)
                     ),
                 ];
         }
 
-        Assert.InRange(withoutSign, 1_000, 3_000);
+        Assert.InRange(withoutSign, 200, 3_000);
         Assert.InRange(withNewSecret, 30, 3_000);
+
+        static void Change(JsonObject layer, Random random)
+        {
+            if (layer.FirstOrDefault(static one => one.Value is JsonArray { Count: 1 }).Key is { } list)
+            {
+                layer[list] = new JsonObject { ["0"] = 0 };
+                return;
+            }
+
+            foreach (var (name, value) in Group(random, 1).OrderBy(_ => random.Next()).Take(1))
+            {
+                var known = layer.FirstOrDefault(one => KeyText.Identity.Equals(one.Key, name)).Key;
+                layer[known ?? name] = value?.DeepClone();
+            }
+        }
 
         static bool IsMalformed(string json) =>
             Record.Exception(() => new ConfigDocument(ConfigFormat.Json, json).Parse("")) is ConfigException;

@@ -199,6 +199,26 @@ public sealed class LockOutTests : ImpactFleet
         Assert.Contains("may not read mail/prod", refused.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(Request)]
+    [InlineData(Publish)]
+    public async Task A_group_that_uncovers_a_secret_below_a_former_list_is_a_lock_out(string command)
+    {
+        Files.Write("list.json", """{"Timeout": "5", "Keys": ["b"]}""");
+        Files.Write("group.json", """{"Timeout": "5", "Keys": {"0": "b"}}""");
+        await ArrangeAsync(
+            "config put platform/prod --file ~/list.json --force",
+            "config put platform/default Keys:0=first Keys:1=second --secret",
+            "config publish --all -m keys",
+            "config put platform/prod --file ~/group.json --force"
+        );
+
+        var refused = await AsAsync("root", command);
+
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("role shop may not read the secrets of platform", refused.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_review_stops_at_a_role_that_its_request_has_not_confirmed()
     {

@@ -1,7 +1,6 @@
 using Concord.Configuration.Encryption;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
-using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;

@@ -1,3 +1,4 @@
+using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Protocol.V1;
 
@@ -18,22 +19,38 @@ internal static class HarmSigns
     public static bool MayLockOut(ChangeContext context) =>
         context.Change.Documents.Any(static one => one.Deletes) || MayNeedNewRight(context, reachesSecrets: true);
 
-    /// <summary>False if no view gets a secret from a further layer through this change of a key.</summary>
-    internal static bool MayAddSecret(KeyDifference change, bool reachesSecrets) =>
-        BecomesSecret(change) || (reachesSecrets && MayUncover(change));
+    /// <summary>
+    /// False if no view gets a secret from a further layer. The shape of a document decides which keys of the other
+    /// layers it hides: a list replaces the lower one, and a group with the same keys does not.
+    /// </summary>
+    internal static bool MayAddSecret(DocumentChange change, IEnumerable<KeyDifference> keys, bool reachesSecrets) =>
+        keys.Any(static one => SecretMask.IsIn(one.New) && !SecretMask.IsIn(one.Old))
+        || (reachesSecrets && !KeepsShape(change));
 
     /// <summary>A view needs rights for its layers, and for the layers whose secrets are not overridden.</summary>
-    private static bool MayNeedNewRight(ChangeContext context, bool reachesSecrets) =>
-        (
+    private static bool MayNeedNewRight(ChangeContext context, bool reachesSecrets)
+    {
+        var documents = context.Change.Documents;
+        if (
             (context.Before.Store.Auth.IsEnabled || reachesSecrets)
-            && context.Change.Documents.Any(static one => one.Before is null || one.Path.IsImports)
-        ) || context.Differences.Any(one => MayAddSecret(one, reachesSecrets));
+            && documents.Any(static one => one.Before is null || one.Path.IsImports)
+        )
+        {
+            return true;
+        }
 
-    private static bool BecomesSecret(KeyDifference change) =>
-        SecretMask.IsIn(change.New) && !SecretMask.IsIn(change.Old);
+        var keys = context.Differences.ToLookup(static one => one.Path);
+        return documents.Any(one => MayAddSecret(one, keys[one.Path], reachesSecrets));
+    }
 
-    /// <summary>Null and an empty list have no text, and hide the keys of lower layers too.</summary>
-    private static bool MayUncover(KeyDifference change) =>
-        change.Old is not null
-        && (change.New is null or "" || change.Old is "" || change.OldIsNull || change.NewIsNull);
+    private static bool KeepsShape(DocumentChange change) =>
+        change is { Before: { } before, After: { } after }
+        && HaveOneShape(before.Parse(change.Path.Name), after.Parse(change.Path.Name));
+
+    private static bool HaveOneShape(ConfigNode before, ConfigNode after) =>
+        ShapeOf(before) == ShapeOf(after)
+        && before.Children.Zip(after.Children, HaveOneShape).All(static isSame => isSame);
+
+    private static (string, bool, bool, int, bool?, bool?) ShapeOf(ConfigNode node) =>
+        (node.Name, node.IsList, node.HasOldRules, node.Children.Count, node.Value?.IsNull, node.Value?.IsBlank);
 }
