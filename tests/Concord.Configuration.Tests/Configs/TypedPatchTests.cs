@@ -23,6 +23,24 @@ public sealed class TypedPatchTests
     public void Settings_with_another_member_at_the_top_are_sent_whole() =>
         Assert.Null(TypedPatch.Between(JsonElement.Parse("""{"a":1}"""), JsonElement.Parse("""{"a":1,"b":2}""")));
 
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public async Task Only_an_answer_of_up_to_a_megabyte_is_kept_for_patches(int documents, bool isKept)
+    {
+        await using var centre = new ConfigCentre();
+        string[] names = [.. Enumerable.Range(0, documents).Select(static i => $"part{i}")];
+        foreach (var name in names)
+        {
+            await centre.ReleaseAsync($"shop/prod/{name}", $"{name}={new string('x', 400_000)}");
+        }
+
+        var answer = new WatchEvent.Full(centre.View("shop", "prod", "", names), centre.Revision);
+
+        Assert.True(answer.Typed.Length > documents * 400_000);
+        Assert.Equal(isKept, TypedVersions.After(answer) is not null);
+    }
+
     [Fact]
     public void A_patch_turns_the_earlier_settings_into_the_text_of_the_later_ones()
     {

@@ -120,6 +120,45 @@ public sealed class ViewTests
         );
 
     [Fact]
+    public async Task A_planned_list_of_imports_is_not_mistaken_for_that_of_another_plan()
+    {
+        await using var centre = new ConfigCentre();
+        var (state, list) = (centre.Store.State(), ConfigCentre.Path("shop/prod/imports"));
+
+        Assert.Equal(("mail", "platform"), (Planned("mail"), Planned("platform")));
+
+        string Planned(string import)
+        {
+            var after = state.With([new(list, new(ConfigFormat.Yaml, $"- {import}"))]);
+            return Assert.Single(after.Imports(after.Head(list)!)).Application;
+        }
+    }
+
+    [Fact]
+    public async Task Leaving_out_unused_imports_does_not_change_the_layers_of_other_readers()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("common/default", "a=1");
+        await centre.PutAsync("shop/prod/imports", ConfigFormat.Yaml, "- common");
+        await centre.PublishAsync("shop/prod");
+        var (state, flags) = (centre.Store.State(), ConfigCentre.Key("shop", "prod", "", "flags"));
+
+        Assert.Empty(ViewLayers.Of(state, flags).WithoutUnusedImports().Layers);
+        Assert.Single(ViewLayers.Of(state, flags).Layers);
+    }
+
+    [Fact]
+    public async Task If_the_path_has_all_words_of_a_search_a_setting_needs_only_one()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("orders/prod", "queue=orders\ncolour=red\n");
+
+        var (found, _) = ConfigSearch.From("orders prod", 0).Run(centre.Store.State());
+
+        Assert.Equal("queue", Assert.Single(found).Key);
+    }
+
+    [Fact]
     public async Task Searches_wait_for_their_turn()
     {
         await using var centre = new ConfigCentre();
@@ -178,7 +217,7 @@ public sealed class ViewTests
         await centre.ReleaseAsync("orders/prod", string.Concat(Enumerable.Range(0, Keys).Select(i => $"k{i}=1\n")));
         var steps = 0;
 
-        ConfigSearch.From("red", 0).Run(centre.Store.State(centre.Keys, () => steps++));
+        ConfigSearch.From("k99", 0).Run(centre.Store.State(centre.Keys, () => steps++));
 
         Assert.InRange(steps, Keys, int.MaxValue);
     }

@@ -182,6 +182,19 @@ public sealed class SecretDraftTests : SecretFixture
         );
     }
 
+    [Fact]
+    public async Task The_plain_values_of_a_view_count_together_with_its_secrets()
+    {
+        var text = await ReleaseSecretAsync(new('x', 400_000));
+        var plain = $"p={new string('y', 400_000)}\n";
+
+        await ConfigErrors.Of(
+            () => Centre.ReleaseAsync(Prod, text + plain + "b=${a}${a}${a}\nc=${b}"),
+            ConfigErrorCode.TooLarge,
+            "view"
+        );
+    }
+
     [Theory]
     [InlineData("Db.Password=x", true)]
     [InlineData("stripe_api_key=x", true)]

@@ -1,6 +1,15 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Concord.Admission;
+using Concord.Api.Native.Configs.Rest;
+using Concord.Api.Native.Registry;
+using Concord.Mvcc;
+using Concord.Registry.Model;
+using Concord.Store;
 using Concord.Tests.Approvals;
+using Concord.Tests.Store;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Configs.Rest;
 
@@ -106,6 +115,63 @@ public sealed class HeldRegistrationTests
         }
     }
 
+    [Fact]
+    public async Task An_instance_with_a_check_is_not_renewed()
+    {
+        using var store = new BareStore(new FakeTimeProvider());
+
+        await HoldAsync(store, HealthCheck.From(HealthCheckKind.Ttl, "", "", "", 10, 0, 0, 0, 0, [], "check"));
+
+        Assert.Equal(0, store.KeepAlives);
+    }
+
+    [Fact]
+    public async Task A_renewal_that_finds_no_leader_does_not_fail_the_poll()
+    {
+        using var store = new StoreWithoutLeader();
+
+        await HoldAsync(store, check: null);
+
+        Assert.True(store.WasAsked);
+    }
+
+    /// <summary>Registers shop/a, and ends its poll after the first renewal was due.</summary>
+    private static async Task HoldAsync(BareStore store, HealthCheck? check)
+    {
+        var admission = new AdmissionControl(store.Time, StoreException.Overloaded);
+        var access = new RegistryAccess(new(admission, store), new(1 << 20, store.Time), store.Time);
+        using var request = new RequestContext(admission);
+        var http = new DefaultHttpContext();
+        http.Features.Set(request);
+        var instance = new Registration("shop", "a")
+        {
+            Endpoints = [new("default", "http", "a", 80)],
+            Zone = "",
+            Region = "",
+            Version = "",
+            Weight = RegistryLimits.WeightDefault,
+            Tags = [],
+            Metadata = new Dictionary<string, string>(),
+            State = InstanceState.Passing,
+            Reason = "",
+            Persistent = false,
+            Check = check,
+        };
+        var registered = await access.Writer(http).RegisterAsync(instance, 0, 10, Cancellation);
+        var held = new HeldRegistration(http, access, store.Time)
+        {
+            Service = "shop",
+            Id = "a",
+            Generation = registered.Generation,
+            DueIn = TimeSpan.Zero,
+        };
+        var poll = new TaskCompletionSource();
+
+        var renewing = held.RenewWhileAsync(poll.Task, Cancellation);
+        poll.SetResult();
+        await renewing;
+    }
+
     private static async Task<Team> StartAsync()
     {
         var team = await Team.StartAsync();
@@ -153,5 +219,16 @@ public sealed class HeldRegistrationTests
         request.Headers.Authorization = new("Bearer", await team.Server.TokenAsync(user, user));
         request.Content = new StringContent(instance ?? "{}", null, "application/json");
         return await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancellation);
+    }
+
+    private sealed class StoreWithoutLeader() : BareStore(new FakeTimeProvider())
+    {
+        public bool WasAsked { get; private set; }
+
+        public override ValueTask<long> KeepAliveAsync(LeaseId lease, CancellationToken cancellation)
+        {
+            WasAsked = true;
+            throw StoreFailures.NoLeaderInTime();
+        }
     }
 }
