@@ -78,7 +78,8 @@ internal sealed partial class PollInstance(FleetTarget target) : FleetInstance(t
         if (_version != "")
         {
             request +=
-                $"&base={_version}&renew=fleet%2F{Name}&generation={_generation}&renewIn={dueIn.TotalMilliseconds:f0}ms";
+                $"&base={_version}&renew=fleet%2F{Name}&generation={_generation}"
+                + $"&renewIn={dueIn.TotalMilliseconds:f0}ms";
         }
 
         Take(TextOf(await connection.SendAsync(request, _report, Wait + Limit, Confirm)));
