@@ -2,7 +2,7 @@
 # Concord's main job beside etcd and Consul: a fleet starts at once, follows a change, and survives a restart.
 # Writes bench/results/fleet.md in about ten minutes. Needs etcd, etcdctl, openssl, curl and Consul (conda-forge).
 #
-# Variables: SYSTEMS ("concord polls nacos etcd consul"; polls and nacos are Concord with other clients, nacos only plain),
+# Variables: SYSTEMS ("concord polls nacos etcd consul"; polls and nacos are Concord with other clients, only plain),
 # INSTANCES (10000), MODES ("plain secure"), LIMIT (60 seconds for
 # each step), SIGNAL (TERM or KILL), MEMBERS (1; more are restarted one by one, not for Consul), OUT, SKIP_BUILD,
 # OTHER (a second concord-server, such as the last release, for the systems concord-other, polls-other and nacos-other).
@@ -29,7 +29,7 @@ status=0 OWN="$CONCORD"
 for instances in ${INSTANCES:-10000}; do for mode in ${MODES:-plain secure}; do for system in $SYSTEMS; do
   NAME="${system%-other}" CONCORD="$OWN"
   [ "$NAME" = "$system" ] || CONCORD="${OTHER:?names the server of $system}"
-  [ "$NAME $mode" != "nacos secure" ] || continue
+  [[ $mode = plain || ($NAME != nacos && $NAME != polls) ]] || continue
   say "$system, $instances instances, $mode"
   rm -rf "$WORK/run" && mkdir "$WORK/run"
   export NAME PORT="$(free_port)" SCHEME=http

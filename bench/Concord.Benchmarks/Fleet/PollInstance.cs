@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -111,6 +112,7 @@ internal sealed partial class PollInstance(FleetTarget target) : FleetInstance(t
         (_due, _generation, IsUp) = (Clock.Elapsed + Interval, GenerationField().Match(answer).Groups[1].Value, true);
     }
 
+    /// <summary>As in the clients, a renewal that fails is repeated, and does not end the poll.</summary>
     private async Task RenewWhenLateAsync(DnsEndPoint member, CancellationToken leaving)
     {
         // A poll that has just been sent gets its time to confirm.
@@ -118,13 +120,26 @@ internal sealed partial class PollInstance(FleetTarget target) : FleetInstance(t
         while (true)
         {
             await UntilLateAsync(leaving);
-            using var connection = await ConnectAsync(member);
-            await using var closing = leaving.Register(connection.Dispose);
-            while (!connection.IsClosed)
+            try
             {
-                await UntilLateAsync(leaving);
-                await RenewAsync(connection);
+                await RenewOnOneConnectionAsync(member, leaving);
             }
+            catch (Exception e)
+                when (e is IOException or SocketException or HttpRequestException or OperationCanceledException)
+            {
+                await Task.Delay(Patience * Random.Shared.NextDouble(), leaving);
+            }
+        }
+    }
+
+    private async Task RenewOnOneConnectionAsync(DnsEndPoint member, CancellationToken leaving)
+    {
+        using var connection = await ConnectAsync(member);
+        await using var closing = leaving.Register(connection.Dispose);
+        while (!connection.IsClosed)
+        {
+            await UntilLateAsync(leaving);
+            await RenewAsync(connection);
         }
     }
 
