@@ -5,7 +5,9 @@ using Concord.Protocol.V1;
 
 namespace Concord.Benchmarks.Fleet;
 
-/// <summary>Subscribes, reports each release as applied, and registers, with the timeouts of the .NET client.</summary>
+/// <summary>
+/// Subscribes, accepts questions, reports each release as applied, and registers, with the timeouts of the .NET client.
+/// </summary>
 internal class ConcordInstance(FleetTarget target) : GrpcInstance(target)
 {
     private const string Configs = "/concord.v1.Configs/";
@@ -69,7 +71,12 @@ internal class ConcordInstance(FleetTarget target) : GrpcInstance(target)
                 {
                     View = View,
                     KnownVersion = _version,
-                    Instance = new() { Id = Name, Host = Name },
+                    Instance = new()
+                    {
+                        Id = Name,
+                        Host = Name,
+                        Validator = "bench",
+                    },
                 },
             },
             OnSettings
@@ -125,6 +132,14 @@ internal class ConcordInstance(FleetTarget target) : GrpcInstance(target)
                 }
 
                 break;
+            case { Question: { } question }:
+                stream.Send(
+                    new WatchConfigRequest
+                    {
+                        Answer = new() { Id = question.Id, Accepted = true },
+                    }
+                );
+                return;
             case { Heartbeat: not null }:
                 return;
             case var other:

@@ -180,12 +180,14 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     }
 
     /// <summary>Connected and absent instances as of the last <see cref="OthersAsync()"/>. No rights apply.</summary>
+    /// <param name="local">Null for all subscriptions of this member.</param>
     internal (List<ConnectedInstance> All, IReadOnlyList<string> Silent) WithAbsent(
-        Func<ViewKey, IReadOnlyList<Import>, bool> isWanted
+        Func<ViewKey, IReadOnlyList<Import>, bool> isWanted,
+        IEnumerable<ViewSubscription>? local = null
     )
     {
         var (others, member) = (_last!, store.MemberName());
-        var own = hub.Find(null, null)
+        var own = (local ?? hub.Find(null, null))
             .Where(one => isWanted(one.Key, one.Group.Published.View.Layers.FoundImports))
             .Select(one => ConnectedInstance.Of(one, member, null));
         var all = Merge(own.Concat(hub.Reads.All().Concat(others.Instances).Where(IsWanted))).ToList();
@@ -221,15 +223,10 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     {
         // An instance that has just connected must count. Only the answers of a large fleet cost enough to be reused.
         var others = await OthersAsync(_last is { Instances.Count: > LargeFleet } ? IsFresh : TimeSpan.Zero);
-        return new(
-            isWanted =>
-                Processes.Counted(
-                    WithAbsent((view, _) => isWanted(view))
-                        .All.FindAll(static one => one.Status.Presence is Presence.Connected or Presence.Refused)
-                ),
-            others.Silent
-        )
+        var isLarge = hub.ConnectionCount > LargeFleet;
+        return new(isWanted => Counted(isWanted, local: null), others.Silent)
         {
+            Sample = isLarge ? isWanted => Counted(isWanted, RespondentSample.Of(hub.Find(null, null))) : null,
             Gone = isWanted =>
                 from one in Gone(isWanted)
                 // The view before an environment's first flag has no release.
@@ -243,9 +240,14 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
                     ),
                 },
             StartedUnixMs = Math.Max(hub.StartedUnixMs, others.StartedUnixMs),
-            WhenDelivered = revision =>
-                hub.ConnectionCount > LargeFleet ? hub.WhenSentAsync(revision, TimeLimit) : Task.CompletedTask,
+            WhenDelivered = revision => isLarge ? hub.WhenSentAsync(revision, TimeLimit) : Task.CompletedTask,
         };
+
+        IEnumerable<CountedInstance> Counted(Func<ViewKey, bool> isWanted, IEnumerable<ViewSubscription>? local) =>
+            Processes.Counted(
+                WithAbsent((view, _) => isWanted(view), local)
+                    .All.FindAll(static one => one.Status.Presence is Presence.Connected or Presence.Refused)
+            );
     }
 
     /// <summary>

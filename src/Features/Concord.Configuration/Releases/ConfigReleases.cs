@@ -110,12 +110,12 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             new ConfigsLog(logger).Released(plan.Number, actor.Author, plan.Paths.Count, plan.Changes.Count);
         }
 
-        if (later is not null)
+        plan = plan with
         {
-            plan = plan with { Impact = await ImpactAfterCommitAsync(last, later, revision, cancellation) };
-        }
-
-        plan = plan with { Impact = answers?.AddTo(plan.Impact) ?? plan.Impact };
+            Impact = later is null
+                ? answers?.AddTo(plan.Impact) ?? plan.Impact
+                : await ImpactAfterCommitAsync(last, answers, later, revision, cancellation),
+        };
         var outcome = new ReleaseOutcome(plan, revision) { Notes = last.Warnings };
         return !last.ReachesSecrets || WarnOfSecrets is null
             ? outcome
@@ -220,6 +220,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
     /// <summary>The release is made, so a failure only leaves the impact incomplete.</summary>
     private async Task<ChangeImpact> ImpactAfterCommitAsync(
         ChangeContext context,
+        Answers? answers,
         Task<InstanceCensus> census,
         long revision,
         CancellationToken cancellation
@@ -230,11 +231,16 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         await context.Census.WhenDelivered(revision);
         try
         {
-            return await store.RunAsync(WorkClass.ConfigRead, _ => context.Impact, cancellation);
+            return await store.RunAsync(
+                WorkClass.ConfigRead,
+                _ => answers?.AddToWhole(context.Impact) ?? context.Impact,
+                cancellation
+            );
         }
         catch (Exception e) when (e is StoreException or ConfigException)
         {
-            return ImpactText.Describe(new() { Incomplete = true }, context);
+            var incomplete = ImpactText.Describe(new() { Incomplete = true }, context);
+            return answers?.AddTo(incomplete) ?? incomplete;
         }
     }
 }

@@ -12,6 +12,9 @@ public sealed record InstanceCensus(
     IReadOnlyList<string> Silent
 )
 {
+    /// <summary>As <see cref="Of"/>, with only enough of each kind to ask them. Null for a small fleet.</summary>
+    public Func<Func<ViewKey, bool>, IEnumerable<CountedInstance>>? Sample { get; init; }
+
     /// <summary>Completes when this member has sent a revision to its instances.</summary>
     public Func<long, Task> WhenDelivered { get; init; } = static _ => Task.CompletedTask;
 

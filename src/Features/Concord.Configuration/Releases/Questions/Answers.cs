@@ -11,19 +11,18 @@ internal sealed class Answers
 {
     private readonly Dictionary<Scope, bool> _isListed = [];
     private readonly QuestionPlan _plan;
+    private readonly IReadOnlyDictionary<string, Verdict> _verdicts;
+    private readonly IReadOnlySet<string> _silent;
     private readonly List<CountedInstance> _accepted = [];
     private readonly List<CountedInstance> _rejected = [];
     private readonly List<CountedInstance> _alreadyRejecting = [];
-    private readonly List<CountedInstance> _silent = [];
-    private readonly List<CountedInstance> _unable = [];
     private readonly List<Rejection> _rejections = [];
 
     /// <param name="verdicts">By the topics of their cohorts.</param>
     /// <param name="silent">The topics of the cohorts that were asked in vain.</param>
     public Answers(QuestionPlan plan, IReadOnlyDictionary<string, Verdict> verdicts, IReadOnlySet<string> silent)
     {
-        _plan = plan;
-        _unable.AddRange(plan.Unable);
+        (_plan, _verdicts, _silent) = (plan, verdicts, silent);
         foreach (
             var cohort in plan
                 .Cohorts.OrderBy(static one => !one.IsVisible)
@@ -34,10 +33,6 @@ internal sealed class Answers
             {
                 Add(cohort, verdict);
             }
-            else
-            {
-                (silent.Contains(cohort.Topic) ? _silent : _unable).AddRange(cohort.Instances);
-            }
         }
     }
 
@@ -47,8 +42,18 @@ internal sealed class Answers
 
     private ChangeContext Context => _plan.Context;
 
-    public ChangeImpact AddTo(ChangeImpact impact)
+    public ChangeImpact AddTo(ChangeImpact impact) => AddTo(impact, _plan);
+
+    /// <summary>For the answers of a sample. It counts all instances that were not asked, under a permit.</summary>
+    public ChangeImpact AddToWhole(ChangeImpact impact) => AddTo(impact, _plan.Whole());
+
+    private ChangeImpact AddTo(ChangeImpact impact, QuestionPlan counted)
     {
+        var isSilent = counted
+            .Cohorts.Where(one => !_verdicts.ContainsKey(one.Topic))
+            .ToLookup(one => _silent.Contains(one.Topic), static one => one.Instances);
+        List<CountedInstance> silent = [.. isSilent[true].SelectMany(static same => same)];
+        List<CountedInstance> unable = [.. counted.Unable, .. isSilent[false].SelectMany(static same => same)];
         var (accepted, rejected, rejecting) = (TallyOf(_accepted), TallyOf(_rejected), TallyOf(_alreadyRejecting));
         return impact with
         {
@@ -56,14 +61,14 @@ internal sealed class Answers
             Rejected = rejected,
             Rejections = _rejections,
             AlreadyRejecting = rejecting,
-            NotAsked = TallyOf([.. _unable, .. _silent, .. _plan.Withheld]),
+            NotAsked = TallyOf([.. unable, .. silent, .. counted.Withheld]),
             Unconfirmed = IsUnconfirmed ? [.. impact.Unconfirmed, Harms.Rejected] : impact.Unconfirmed,
             Lines =
             [
                 .. impact.Lines,
                 .. AnswerText.OfRejections(_rejections, _rejected.Count, _plan.IsRollout),
                 .. AnswerText.OfOthers(accepted, rejecting),
-                .. AnswerText.OfNotAsked(TallyOf(_silent), TallyOf(_unable), TallyOf(_plan.Withheld)),
+                .. AnswerText.OfNotAsked(TallyOf(silent), TallyOf(unable), TallyOf(counted.Withheld)),
             ],
         };
     }

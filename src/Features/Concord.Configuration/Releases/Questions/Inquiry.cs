@@ -15,7 +15,7 @@ internal sealed class Inquiry(QuestionPlan plan, IEnumerable<Cohort> cohorts, Ti
     private const int SilentMax = 3;
 
     /// <summary>The same for instances that decline. Each question sends the change to all members again.</summary>
-    private const int AskedMax = 8;
+    public const int AskedMax = 8;
 
     private readonly List<Progress> _open = [.. cohorts.Select(static one => new Progress(one))];
     private readonly Dictionary<string, (Progress Progress, CountedInstance Instance)> _asked = [];

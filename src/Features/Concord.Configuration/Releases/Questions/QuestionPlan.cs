@@ -21,10 +21,10 @@ internal sealed class QuestionPlan
 
     private readonly Func<Scope, bool> _mayAsk;
 
-    private QuestionPlan(ChangeContext context, Func<Scope, bool> mayAsk, bool isRollout)
+    private QuestionPlan(ChangeContext context, FollowedViews followed, Func<Scope, bool> mayAsk, bool isRollout)
     {
         (Context, _mayAsk, IsRollout) = (context, mayAsk, isRollout);
-        foreach (var (view, instances) in context.Followed.Reached)
+        foreach (var (view, instances) in followed.Reached)
         {
             context.Before.Checkpoint();
 
@@ -54,12 +54,18 @@ internal sealed class QuestionPlan
     private string DocumentsHash =>
         field ??= Hash(JsonSerializer.Serialize(Documents, NoticeJson.Default.IReadOnlyListNoticeDocument));
 
-    /// <summary>For a change that has passed the pipeline. Unless it is a dry run, it meets all policies.</summary>
+    /// <summary>
+    /// For a change that has passed the pipeline. Unless it is a dry run, it meets all policies. If its instances are
+    /// counted only after the commit, the plan has a sample of a large fleet.
+    /// </summary>
     public static QuestionPlan OfRelease(ChangeContext context)
     {
         if (!context.Request.DryRun)
         {
-            return new(context, static _ => true, context.Request.Rollout is not null);
+            var followed = context is { IsCensusPending: true, Census.Sample: { } sample }
+                ? new(context, sample)
+                : context.Followed;
+            return new(context, followed, static _ => true, context.Request.Rollout is not null);
         }
 
         var check = new PolicyCheck(context, PolicyCheck.ReviewsOf(context) is [var only] ? only : null);
@@ -70,9 +76,13 @@ internal sealed class QuestionPlan
     public static QuestionPlan OfPreview(PolicyCheck check, bool isReviewed) =>
         new(
             check.Context,
+            check.Context.Followed,
             QuestionRule.MayAsk(check, isReviewed),
             check.Context.Request.Rollout is not null || check.Rollout is not null
         );
+
+    /// <summary>This plan with all instances instead of a sample.</summary>
+    public QuestionPlan Whole() => new(Context, Context.Followed, _mayAsk, IsRollout);
 
     /// <summary>Equal questions have the same id, so previews of one change share one validation.</summary>
     public NoticeQuestion QuestionFor(Cohort cohort, CountedInstance instance)

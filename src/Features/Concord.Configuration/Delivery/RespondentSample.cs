@@ -1,0 +1,43 @@
+using System.Runtime.InteropServices;
+using Concord.Configuration.Releases.Questions;
+using Concord.Configuration.Resolution;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// Thins a fleet out to the subscribers that a release may ask. The release waits for them, and describing all
+/// instances of a large fleet would take a third as long as delivering to them.
+/// </summary>
+internal static class RespondentSample
+{
+    public static IEnumerable<ViewSubscription> Of(IEnumerable<ViewSubscription> all)
+    {
+        var taken = new Dictionary<Kind, int>();
+        return all.Where(one =>
+            ++CollectionsMarshal.GetValueRefOrAddDefault(taken, Kind.Of(one), out _) <= Inquiry.AskedMax
+        );
+    }
+
+    /// <summary>All that decides the cohort of a subscriber, and whether it is asked before others.</summary>
+    /// <param name="View">With all labels, because the change may add an overlay for any of them.</param>
+    /// <param name="HasApplied">Null if it has not reported.</param>
+    private readonly record struct Kind(
+        ViewKey View,
+        long Staged,
+        string Validator,
+        string Client,
+        bool IsRefused,
+        bool? HasApplied
+    )
+    {
+        public static Kind Of(ViewSubscription one) =>
+            new(
+                one.Query.Key,
+                one.Key.Staged,
+                one.Instance.Validator,
+                one.Instance.Client,
+                one.IsRefused,
+                one.Report?.Applied
+            );
+    }
+}
