@@ -88,6 +88,10 @@ internal sealed class FleetRun(FleetInstance[] fleet, FleetServer[] servers, Tim
             var sent = await fleet[0].PublishAsync(new() { [FleetSettings.Counter] = $"{counter}" }, cancellation);
             await WaitForAllAsync(instance => instance.Counter == counter, cancellation);
             times.Add(Stopwatch.GetElapsedTime(sent, fleet.Max(static instance => instance.ChangedAt)));
+            var first = Stopwatch.GetElapsedTime(sent, fleet.Min(static instance => instance.ChangedAt));
+            Output.Progress(
+                $"a change arrived after {first.TotalMilliseconds:f0} to {times[^1].TotalMilliseconds:f0} ms"
+            );
 
             // The reports of one change must not delay the next.
             await Task.Delay(TimeSpan.FromSeconds(0.5), cancellation);

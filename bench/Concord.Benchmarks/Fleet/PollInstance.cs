@@ -9,7 +9,8 @@ namespace Concord.Benchmarks.Fleet;
 
 /// <summary>
 /// Polls, reports and registers with the requests and times of the clients for Go, Java, Python and Node. Its poll
-/// renews the registration. It opens a second connection only if the server's confirmation is late.
+/// renews the registration. It opens a second connection only if the server's confirmation is late. After a restart,
+/// it is back only when its poll is, because the second connection brings no changes.
 /// </summary>
 internal sealed partial class PollInstance(FleetTarget target) : FleetInstance(target)
 {
@@ -84,6 +85,7 @@ internal sealed partial class PollInstance(FleetTarget target) : FleetInstance(t
         }
 
         Take(TextOf(await connection.SendAsync(request, _report, Wait + Limit, Confirm)));
+        IsUp = _generation != "";
 
         void Confirm() => (_due, IsUp) = (scheduled += Interval, true);
     }
@@ -160,7 +162,7 @@ internal sealed partial class PollInstance(FleetTarget target) : FleetInstance(t
         }
 
         _ = TextOf(answer);
-        (_due, IsUp) = (Clock.Elapsed + Interval, true);
+        _due = Clock.Elapsed + Interval;
     }
 
     private Task<Http1Connection> ConnectAsync(DnsEndPoint member)

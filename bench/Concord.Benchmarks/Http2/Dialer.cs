@@ -17,6 +17,7 @@ internal static class Dialer
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
+            UseAllPorts(socket);
             await socket.ConnectAsync(endpoint, cancellation);
             var stream = new NetworkStream(socket, ownsSocket: true);
             if (endpoint is not TlsEndPoint tls)
@@ -38,6 +39,21 @@ internal static class Dialer
         {
             socket.Dispose();
             throw;
+        }
+    }
+
+    /// <summary>
+    /// Linux prefers even ports, and has about 14,000. Each further connection to the same server would search them
+    /// all, and the generator would have no time for anything else. Since version 6.8, a socket with a range of its
+    /// own takes any port.
+    /// </summary>
+    private static void UseAllPorts(Socket socket)
+    {
+        const int LocalPortRange = 51;
+        const uint UpToLastPort = 0xFFFF_0000;
+        if (OperatingSystem.IsLinux() && Environment.OSVersion.Version >= new Version(6, 8))
+        {
+            socket.SetRawSocketOption((int)SocketOptionLevel.IP, LocalPortRange, BitConverter.GetBytes(UpToLastPort));
         }
     }
 }
