@@ -91,8 +91,12 @@ usual_calls
 printf 'pool:\n  size: 5\n  hosts: [a, b]\n' >pool.yaml
 concord config put orders/prod/pool --file pool.yaml
 concord config diff orders/prod
+concord config publish orders/prod -m "A pool" --dry-run
 concord config publish orders/prod -m "A pool"
 concord config rollback orders/prod --to 1 -m "No pool"
+concord config search orders limit
+concord flag on orders/prod checkout --percent 10 -m "A flag"
+get /v1/apps/orders/prod/ofrep/v1/evaluate/flags --data '{"context":{"targetingKey":"a"}}'
 redis-cli -p "$redis" hgetall orders/prod
 get /v3/kv/range --data '{"key":"YQ=="}'
 for page in '' apps apps/orders/prod releases services services/orders keys cluster; do get "/console/$page"; done
@@ -166,6 +170,6 @@ export CONCORD=$WORK/recorded BENCH=$BIN/Concord.Benchmarks/release/concord-benc
 SYSTEMS=concord INSTANCES=60 MODES=secure MEMBERS=3 "$ROOT/bench/fleet.sh"
 
 say "fleets that have to queue"
-SYSTEMS='concord nacos' INSTANCES=500 MODES=plain "$ROOT/bench/fleet.sh"
+SYSTEMS='concord polls nacos' INSTANCES=500 MODES=plain "$ROOT/bench/fleet.sh"
 
 "$RECORDER" "$WORK" "$ROOT/src/Concord.Server/precompiled.mibc" >&4
