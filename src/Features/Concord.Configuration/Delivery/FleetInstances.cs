@@ -180,17 +180,20 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     }
 
     /// <summary>Connected and absent instances as of the last <see cref="OthersAsync()"/>. No rights apply.</summary>
-    /// <param name="local">Null for all subscriptions of this member.</param>
+    /// <param name="isSample">Of this member's instances, only a <see cref="RespondentSample"/>.</param>
     internal (List<ConnectedInstance> All, IReadOnlyList<string> Silent) WithAbsent(
         Func<ViewKey, IReadOnlyList<Import>, bool> isWanted,
-        IEnumerable<ViewSubscription>? local = null
+        bool isSample = false
     )
     {
         var (others, member) = (_last!, store.MemberName());
-        var own = (local ?? hub.Find(null, null))
+        var (subscriptions, reads) = isSample
+            ? (RespondentSample.Of(hub.Find(null, null)), [])
+            : (hub.Find(null, null), hub.Reads.All());
+        var own = subscriptions
             .Where(one => isWanted(one.Key, one.Group.Published.View.Layers.FoundImports))
             .Select(one => ConnectedInstance.Of(one, member, null));
-        var all = Merge(own.Concat(hub.Reads.All().Concat(others.Instances).Where(IsWanted))).ToList();
+        var all = Merge(own.Concat(reads.Concat(others.Instances).Where(IsWanted))).ToList();
 
         // A goodbye and a refusal may not know the imports, and must not be left out for that.
         var absent = Absences.Among([.. hub.Absent.All(), .. others.Absent], all).Where(IsWanted).ToList();
@@ -224,9 +227,9 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         // An instance that has just connected must count. Only the answers of a large fleet cost enough to be reused.
         var others = await OthersAsync(_last is { Instances.Count: > LargeFleet } ? IsFresh : TimeSpan.Zero);
         var isLarge = hub.ConnectionCount > LargeFleet;
-        return new(isWanted => Counted(isWanted, local: null), others.Silent)
+        return new(isWanted => Counted(isWanted, isSample: false), others.Silent)
         {
-            Sample = isLarge ? isWanted => Counted(isWanted, RespondentSample.Of(hub.Find(null, null))) : null,
+            Sample = isLarge ? isWanted => Counted(isWanted, isSample: true) : null,
             Gone = isWanted =>
                 from one in Gone(isWanted)
                 // The view before an environment's first flag has no release.
@@ -243,9 +246,9 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
             WhenDelivered = revision => isLarge ? hub.WhenSentAsync(revision, TimeLimit) : Task.CompletedTask,
         };
 
-        IEnumerable<CountedInstance> Counted(Func<ViewKey, bool> isWanted, IEnumerable<ViewSubscription>? local) =>
+        IEnumerable<CountedInstance> Counted(Func<ViewKey, bool> isWanted, bool isSample) =>
             Processes.Counted(
-                WithAbsent((view, _) => isWanted(view), local)
+                WithAbsent((view, _) => isWanted(view), isSample)
                     .All.FindAll(static one => one.Status.Presence is Presence.Connected or Presence.Refused)
             );
     }

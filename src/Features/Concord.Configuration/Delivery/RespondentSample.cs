@@ -6,7 +6,7 @@ namespace Concord.Configuration.Delivery;
 
 /// <summary>
 /// Thins a fleet out to the subscribers that a release may ask. The release waits for them, and describing all
-/// instances of a large fleet would take a third as long as delivering to them.
+/// instances of a large fleet would delay it noticeably.
 /// </summary>
 internal static class RespondentSample
 {
@@ -14,7 +14,8 @@ internal static class RespondentSample
     {
         var taken = new Dictionary<Kind, int>();
         return all.Where(one =>
-            ++CollectionsMarshal.GetValueRefOrAddDefault(taken, Kind.Of(one), out _) <= Inquiry.AskedMax
+            one.Instance.Validator.Length > 0
+            && ++CollectionsMarshal.GetValueRefOrAddDefault(taken, Kind.Of(one), out _) <= Inquiry.AskedMax
         );
     }
 

@@ -41,7 +41,7 @@ internal sealed class Inquiry(QuestionPlan plan, IEnumerable<Cohort> cohorts, Ti
         {
             if (one.HasNext && (one.Waiting == 0 || (one.Waiting < SilentMax && now - one.AskedAt >= Patience)))
             {
-                var instance = one.Cohort.Instances[one.Asked++];
+                var instance = one.Candidates[one.Asked++];
                 var question = plan.QuestionFor(one.Cohort, instance);
                 if (_asked.TryAdd(question.Id, (one, instance)))
                 {
@@ -71,6 +71,19 @@ internal sealed class Inquiry(QuestionPlan plan, IEnumerable<Cohort> cohorts, Ti
     {
         public Cohort Cohort => cohort;
 
+        /// <summary>
+        /// An instance that rejects its present settings comes last, because its first fault may hide a new one.
+        /// Canaries come after it, because they decline. The order is stable, so that equal previews ask the same one.
+        /// </summary>
+        public List<CountedInstance> Candidates { get; } =
+        [
+            .. cohort
+                .Instances.OrderBy(static one => one.View.Staged != 0)
+                .ThenBy(static one => one.Respondent!.Rejection is not null)
+                .ThenBy(static one => one.Respondent!.Id, StringComparer.Ordinal)
+                .Take(AskedMax),
+        ];
+
         public int Asked { get; set; }
 
         /// <summary>The asked instances that have neither answered nor declined.</summary>
@@ -78,6 +91,6 @@ internal sealed class Inquiry(QuestionPlan plan, IEnumerable<Cohort> cohorts, Ti
 
         public TimeSpan AskedAt { get; set; }
 
-        public bool HasNext => Asked < Math.Min(cohort.Instances.Count, AskedMax);
+        public bool HasNext => Asked < Candidates.Count;
     }
 }

@@ -117,21 +117,9 @@ internal sealed class QuestionPlan
         Unable.AddRange(versions.Skip(VersionsMax).SelectMany(static same => same));
         Cohorts.AddRange(
             from same in versions.Take(VersionsMax)
-            select new Cohort(Hash($"{DocumentsHash} {view.Text} {layers} {same.Key}"), view, isVisible, InOrder(same))
+            select new Cohort(Hash($"{DocumentsHash} {view.Text} {layers} {same.Key}"), view, isVisible, [.. same])
         );
     }
-
-    /// <summary>
-    /// An instance that rejects its present settings comes last, because its first fault may hide a new one. Canaries
-    /// come after it, because they decline. The order is stable, so that equal previews ask the same instance.
-    /// </summary>
-    private static List<CountedInstance> InOrder(IEnumerable<CountedInstance> instances) =>
-        [
-            .. instances
-                .OrderBy(static one => one.View.Staged != 0)
-                .ThenBy(static one => one.Respondent!.Rejection is not null)
-                .ThenBy(static one => one.Respondent!.Id, StringComparer.Ordinal),
-        ];
 
     private static string Hash(string text) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 16);
