@@ -1,4 +1,6 @@
+using Concord.Http.Calls;
 using Concord.Kernel;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Concord.Api.Errors;
 
@@ -15,8 +17,11 @@ public abstract class ErrorFormat
     /// Ends a request whose caller has lost its permission. The handler was cancelled, but the client still waits. A
     /// response that has started can only end, and the next request gets the reason.
     /// </summary>
+    /// <remarks>A cancelled handler cannot flush, so its response may have a body without having started.</remarks>
     public virtual Task RevokeAsync(HttpContext http, ApiError refusal) =>
-        http.Response.HasStarted || http.RequestAborted.IsCancellationRequested
+        http.Response.HasStarted
+        || http.Features.Get<IHttpResponseBodyFeature>() is CountedAnswer { WrittenBytes: > 0 }
+        || http.RequestAborted.IsCancellationRequested
             ? Task.CompletedTask
             : RefuseAsync(http, refusal);
 
