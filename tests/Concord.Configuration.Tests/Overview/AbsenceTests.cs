@@ -68,6 +68,21 @@ public sealed class AbsenceTests
     }
 
     [Theory]
+    [InlineData("", "shop", false)]
+    [InlineData("shop", "other", true)]
+    [InlineData("shop", "", true)]
+    public void Only_an_anonymous_instance_can_return_as_another_user(string before, string after, bool isAbsent)
+    {
+        var view = new Configuration.Resolution.ViewKey("shop", "prod", ["application"], Documents.Model.Labels.Empty);
+        var status = new InstanceStatus(new("web", "host", 0, ""), view, "v", 1, "v", 1, 0, "", 0);
+        var refused = status with { User = before, Presence = ListInstancesResponse.Types.Presence.Refused };
+
+        Assert.Equal(isAbsent, Absences.Among([Listed(refused)], [Listed(status with { User = after })]).Any());
+
+        ConnectedInstance Listed(InstanceStatus one) => new(one, view.Labels, 0, 0, "n1");
+    }
+
+    [Theory]
     [InlineData(29, null, true)]
     [InlineData(31, null, false)]
     [InlineData(5, 2, true)]

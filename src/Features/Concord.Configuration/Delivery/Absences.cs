@@ -35,6 +35,9 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
 
         var ids = absent.Select(static one => one.Status.Instance.Id).ToHashSet();
         var back = present.Where(one => ids.Contains(one.Status.Instance.Id)).Select(static one => one.Key).ToHashSet();
+
+        // When access control is switched on, an anonymous instance returns as a user.
+        back.UnionWith([.. back.Select(static key => key with { User = "" })]);
         return from one in absent
             group one by one.Key into same
             where !back.Contains(same.Key)
