@@ -40,6 +40,27 @@ public sealed class PollTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_census_has_the_report_of_the_previous_poll_until_the_next_one_has_given_its_own()
+    {
+        var query = Query with { Instance = Query.Instance! with { Validator = "1" } };
+        var view = await _centre.Reader.PollAsync(query, First, default);
+        var report = new InstanceReport(new(view.Version, view.Release, true, "", 1), null);
+        await _centre.Reader.PollAsync(query, First with { Report = report }, default);
+        var nobody = new OtherServers(
+            static _ => Task.FromResult<IReadOnlyList<(string, ReadOnlyMemory<byte>?)>>([]),
+            static _ => { },
+            static () => 0
+        );
+        var census = await new FleetInstances(_centre.Hub, _centre.Store, nobody, _centre.Time).TakeCensusAsync();
+
+        var next = new PollConnection();
+        _centre.Hub.Add(next);
+        await _centre.Reader.SubscribeAsync(next, 0, query, ResumePoint.Nothing, default);
+
+        Assert.NotNull(Assert.Single(census.Of(static _ => true)).Respondent);
+    }
+
+    [Fact]
     public async Task A_poller_that_disconnects_is_gone_at_once()
     {
         var view = await _centre.Reader.PollAsync(Query, First, default);

@@ -45,13 +45,15 @@ public abstract class AskedTeam : IAsyncLifetime
         string name,
         string parameters = "validator=1",
         string user = "root",
-        Func<JsonNode, string?>? validate = null
+        Func<JsonNode, string?>? validate = null,
+        string? userAgent = null
     )
     {
         var poller = new AskedPoller(scope, name, Team.Server.Url)
         {
             Parameters = parameters,
             User = user,
+            UserAgent = userAgent,
             Handler = new DescribedResponses(),
             Validate = validate ?? AskedPoller.RejectsAboveNine,
         };

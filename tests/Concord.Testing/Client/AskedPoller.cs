@@ -31,6 +31,8 @@ internal sealed class AskedPoller(string scope, string name, params string[] url
     /// <summary>Its password is its name.</summary>
     public string? User { get; init; }
 
+    public string? UserAgent { get; init; }
+
     public HttpMessageHandler? Handler { get; init; }
 
     public ConcurrentQueue<JsonNode> Questions { get; } = new();
@@ -48,6 +50,7 @@ internal sealed class AskedPoller(string scope, string name, params string[] url
         _http.DefaultRequestHeaders.Authorization = User is null
             ? null
             : new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:{User}")));
+        _http.DefaultRequestHeaders.UserAgent.TryParseAdd(UserAgent);
         await PollAsync("0");
         await PollAsync("0");
         _following = FollowAsync();

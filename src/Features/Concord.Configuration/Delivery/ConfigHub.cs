@@ -161,17 +161,31 @@ public sealed class ConfigHub : IDisposable
     }
 
     /// <summary>The subscriptions, in no order. Null is any application or environment.</summary>
-    public IEnumerable<ViewSubscription> Find(string? application, string? environment) =>
-        Connections(static _ => true)
-            .SelectMany(static connection => connection.Subscriptions)
-            .Where(one =>
-                (application is null || one.Key.Application == application)
-                && (
-                    environment is null
-                    || one.Key.Environment == environment
-                    || one.Key.Environment == EnvironmentNames.Twin(environment)
-                )
+    public List<ViewSubscription> Find(string? application, string? environment)
+    {
+        List<ViewSubscription> all;
+
+        // Without the lock, a poll and its successor could both be missed.
+        lock (_lock)
+        {
+            all = new(_connections.Count);
+            foreach (var connection in _connections)
+            {
+                all.AddRange(connection.Subscriptions);
+            }
+        }
+
+        all.RemoveAll(one => !IsWanted(one));
+        return all;
+
+        bool IsWanted(ViewSubscription one) =>
+            (application is null || one.Key.Application == application)
+            && (
+                environment is null
+                || one.Key.Environment == environment
+                || one.Key.Environment == EnvironmentNames.Twin(environment)
             );
+    }
 
     /// <summary>The releases that subscribers have asked for by number, with or without an identity.</summary>
     public IReadOnlyList<long> FixedReleases() => _groups.FixedReleases();

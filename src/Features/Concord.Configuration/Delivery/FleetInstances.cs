@@ -187,9 +187,8 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     )
     {
         var (others, member) = (_last!, store.MemberName());
-        var (subscriptions, reads) = isSample
-            ? (RespondentSample.Of(hub.Find(null, null)), [])
-            : (hub.Find(null, null), hub.Reads.All());
+        var subscriptions = isSample ? RespondentSample.Of(hub.Find(null, null)) : hub.Find(null, null);
+        var reads = isSample ? [] : hub.Reads.All();
         var own = subscriptions
             .Where(one => isWanted(one.Key, one.Group.Published.View.Layers.FoundImports))
             .Select(one => ConnectedInstance.Of(one, member, null));

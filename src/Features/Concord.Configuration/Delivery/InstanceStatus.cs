@@ -74,6 +74,8 @@ public sealed record InstanceStatus(
     /// <param name="rights">The rights of the caller; null may see everything.</param>
     public static InstanceStatus Of(ViewSubscription subscription, ConfigRights? rights = null)
     {
+        // This is read before the report, because a poll sets it after that.
+        var polledUntil = (subscription.Connection as PollConnection)?.UntilUnixMs ?? 0;
         var current = subscription.Group.Published.View;
         var version = subscription.Query.VersionOf(current);
         var report = subscription.Report;
@@ -104,7 +106,7 @@ public sealed record InstanceStatus(
         )
         {
             User = subscription.User,
-            PolledUntilUnixMs = (subscription.Connection as PollConnection)?.UntilUnixMs ?? 0,
+            PolledUntilUnixMs = polledUntil,
             Presence = subscription.IsRefused ? Presence.Refused : Presence.Connected,
             AbsenceReason = subscription.Refusal ?? "",
             LastContactUnixMs = subscription.Connection is PollConnection ? subscription.StartedUnixMs : 0,

@@ -34,6 +34,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
             subscription = await reader.SubscribeAsync(_connection, 0, query, poll.Known, cancellation);
             await Task.WhenAny(_connection.Answered, _connection.Completion).WaitAsync(cancellation);
             ReplacePrevious(subscription, report);
+            _connection.UntilUnixMs = long.MaxValue;
             await WaitAsync(subscription, cancellation);
         }
         finally

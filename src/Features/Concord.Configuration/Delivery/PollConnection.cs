@@ -22,7 +22,8 @@ internal sealed class PollConnection(bool hearsRetries = false, bool isLasting =
     public Task Answered => _answered.Task;
 
     /// <inheritdoc cref="InstanceStatus.PolledUntilUnixMs"/>
-    public long UntilUnixMs { get; set; } = long.MaxValue;
+    /// <remarks>It is in the past until the poll's report is taken, so that a census uses the previous poll.</remarks>
+    public long UntilUnixMs { get; set; } = 1;
 
     /// <summary>Its client has the present settings, so the answer has room for a question.</summary>
     public void BeginWaiting() => _isWaiting = true;

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Concord.Configuration.Releases.Questions;
 using Concord.Configuration.Resolution;
 
@@ -10,14 +9,13 @@ namespace Concord.Configuration.Delivery;
 /// </summary>
 internal static class RespondentSample
 {
-    public static IEnumerable<ViewSubscription> Of(IEnumerable<ViewSubscription> all)
-    {
-        var taken = new Dictionary<Kind, int>();
-        return all.Where(one =>
-            one.Instance.Validator.Length > 0
-            && ++CollectionsMarshal.GetValueRefOrAddDefault(taken, Kind.Of(one), out _) <= Inquiry.AskedMax
-        );
-    }
+    /// <summary>Of each kind, those that <see cref="Inquiry"/> would ask first.</summary>
+    public static IEnumerable<ViewSubscription> Of(IEnumerable<ViewSubscription> all) =>
+        all.Where(static one => one.Instance.Validator.Length > 0)
+            .GroupBy(Kind.Of)
+            .SelectMany(static same =>
+                same.OrderBy(static one => one.Instance.Id, StringComparer.Ordinal).Take(Inquiry.AskedMax)
+            );
 
     /// <summary>All that decides the cohort of a subscriber, and whether it is asked before others.</summary>
     /// <param name="View">With all labels, because the change may add an overlay for any of them.</param>

@@ -20,6 +20,7 @@ internal sealed class QuestionPlan
     private const int VersionsMax = 8;
 
     private readonly Func<Scope, bool> _mayAsk;
+    private bool _omitsVersions;
 
     private QuestionPlan(ChangeContext context, FollowedViews followed, Func<Scope, bool> mayAsk, bool isRollout)
     {
@@ -60,16 +61,21 @@ internal sealed class QuestionPlan
     /// </summary>
     public static QuestionPlan OfRelease(ChangeContext context)
     {
-        if (!context.Request.DryRun)
+        if (context.Request.DryRun)
         {
-            var followed = context is { IsCensusPending: true, Census.Sample: { } sample }
-                ? new(context, sample)
-                : context.Followed;
-            return new(context, followed, static _ => true, context.Request.Rollout is not null);
+            var check = new PolicyCheck(context, PolicyCheck.ReviewsOf(context) is [var only] ? only : null);
+            return OfPreview(check, isReviewed: check.Review?.Timeline[0].Plan == check.Fingerprint);
         }
 
-        var check = new PolicyCheck(context, PolicyCheck.ReviewsOf(context) is [var only] ? only : null);
-        return OfPreview(check, isReviewed: check.Review?.Timeline[0].Plan == check.Fingerprint);
+        // A sample cannot tell which versions are the most common.
+        return
+            context is { IsCensusPending: true, Census.Sample: { } sample }
+            && Among(new(context, sample)) is { _omitsVersions: false } sampled
+            ? sampled
+            : Among(context.Followed);
+
+        QuestionPlan Among(FollowedViews followed) =>
+            new(context, followed, static _ => true, context.Request.Rollout is not null);
     }
 
     /// <param name="isReviewed">Somebody has requested a review of this change.</param>
@@ -114,6 +120,7 @@ internal sealed class QuestionPlan
         var versions = able.GroupBy(static one => one.Respondent!.Version)
             .OrderByDescending(static same => same.Count())
             .ToList();
+        _omitsVersions |= versions.Count > VersionsMax;
         Unable.AddRange(versions.Skip(VersionsMax).SelectMany(static same => same));
         Cohorts.AddRange(
             from same in versions.Take(VersionsMax)
