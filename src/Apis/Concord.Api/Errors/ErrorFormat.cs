@@ -17,13 +17,26 @@ public abstract class ErrorFormat
     /// Ends a request whose caller has lost its permission. The handler was cancelled, but the client still waits. A
     /// response that has started can only end, and the next request gets the reason.
     /// </summary>
-    /// <remarks>A cancelled handler cannot flush, so its response may have a body without having started.</remarks>
-    public virtual Task RevokeAsync(HttpContext http, ApiError refusal) =>
-        http.Response.HasStarted
-        || http.Features.Get<IHttpResponseBodyFeature>() is CountedAnswer { WrittenBytes: > 0 }
-        || http.RequestAborted.IsCancellationRequested
-            ? Task.CompletedTask
-            : RefuseAsync(http, refusal);
+    public virtual Task RevokeAsync(HttpContext http, ApiError refusal)
+    {
+        if (http.Response.HasStarted || http.RequestAborted.IsCancellationRequested)
+        {
+            return Task.CompletedTask;
+        }
+
+        if (http.Features.Get<IHttpResponseBodyFeature>() is not CountedAnswer { WrittenBytes: > 0 })
+        {
+            return RefuseAsync(http, refusal);
+        }
+
+        // The cancelled handler could not flush its body. An error may stand, but a success may be cut short.
+        if (http.Response.StatusCode < StatusCodes.Status400BadRequest)
+        {
+            http.Abort();
+        }
+
+        return Task.CompletedTask;
+    }
 
     /// <summary>Runs a handler, and writes the error that it throws.</summary>
     public virtual async Task RunAsync(HttpContext http, RequestDelegate handler)

@@ -35,9 +35,7 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
 
         var ids = absent.Select(static one => one.Status.Instance.Id).ToHashSet();
         var back = present.Where(one => ids.Contains(one.Status.Instance.Id)).Select(static one => one.Key).ToHashSet();
-
-        // When access control is switched on, an anonymous instance returns as a user.
-        back.UnionWith([.. back.Select(static key => key with { User = "" })]);
+        back.UnionWith([.. back.Select(BeforeSignIn)]);
         return from one in absent
             group one by one.Key into same
             where !back.Contains(same.Key)
@@ -136,7 +134,11 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
 
     public void Expire() => _entries.Expire();
 
-    public void Returned(SubscriberKey key) => _entries.Drop(key);
+    public void Returned(SubscriberKey key)
+    {
+        _entries.Drop(key);
+        _entries.Drop(BeforeSignIn(key));
+    }
 
     /// <summary>
     /// Clients that do not report cannot say goodbye either, and people who watch are no instances. So without a
@@ -242,4 +244,7 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
 
         news.Tell();
     }
+
+    /// <summary>When access control is switched on, an anonymous instance returns as a user.</summary>
+    private static SubscriberKey BeforeSignIn(SubscriberKey key) => key with { User = "" };
 }

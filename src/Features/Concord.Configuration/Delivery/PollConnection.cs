@@ -23,7 +23,11 @@ internal sealed class PollConnection(bool hearsRetries = false, bool isLasting =
 
     /// <inheritdoc cref="InstanceStatus.PolledUntilUnixMs"/>
     /// <remarks>It is in the past until the poll's report is taken, so that a census uses the previous poll.</remarks>
-    public long UntilUnixMs { get; set; } = 1;
+    public long UntilUnixMs
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = 1;
 
     /// <summary>Its client has the present settings, so the answer has room for a question.</summary>
     public void BeginWaiting() => _isWaiting = true;
