@@ -59,6 +59,9 @@ public sealed class LeaderLossTests
         using var etcdClient = GrpcChannel.ForAddress(balancer.Endpoint);
         using var watch = await WatchAsync(etcdClient);
 
+        // The member closes the connection after the status. .NET's client drops a status that it has not read by then,
+        // unless it has finished sending.
+        await watch.RequestStream.CompleteAsync();
         network.Of(new(cluster.PeerUrl(partitioned))).Freeze();
         balancer.Divert(new(cluster.ClientUrl(leader)));
 
