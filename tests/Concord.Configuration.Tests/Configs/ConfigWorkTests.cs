@@ -3,6 +3,7 @@ using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
@@ -136,14 +137,27 @@ public sealed class ConfigWorkTests
         Assert.All(state.After(1).Heads("shop", "prod"), head =>
             Assert.Equal(state.Release(1)?.Revision, head.Revision)
         );
+    }
 
-        static long Allocated(Action work)
+    [Fact]
+    public async Task A_release_of_one_configuration_does_not_read_the_other_drafts_of_its_environment()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutAsync("shop/prod/limits", "a=1");
+        var alone = Allocated(Plan);
+        await centre.PutAsync("shop/prod/limits@zone=eu", "a=2");
+        for (var i = 0; i < 64; i++)
         {
-            // The first run also makes what the types keep for later ones.
-            work();
-            var before = GC.GetAllocatedBytesForCurrentThread();
-            work();
-            return GC.GetAllocatedBytesForCurrentThread() - before;
+            await centre.PutAsync($"shop/prod/limits{i}", "a=2");
+        }
+
+        Assert.InRange(Allocated(Plan), 0, 2 * alone);
+
+        void Plan()
+        {
+            var target = ConfigCentre.Target("shop/prod/limits");
+            var change = PublishPlanner.Plan(centre.Store.State(), [target], new("", "ann"), new());
+            Assert.Equal("shop/prod/limits", Assert.Single(change.Paths).Text);
         }
     }
 
@@ -674,6 +688,15 @@ public sealed class ConfigWorkTests
             centre.Admission.ReportHeapShortage();
             return ResolvedView.Of(state.After(1), ConfigCentre.Key("shop", "prod"));
         }
+    }
+
+    private static long Allocated(Action work)
+    {
+        // The first run also makes what the types keep for later ones.
+        work();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        work();
+        return GC.GetAllocatedBytesForCurrentThread() - before;
     }
 
     private static string Repeat(string part, int count) => string.Concat(Enumerable.Repeat(part, count));

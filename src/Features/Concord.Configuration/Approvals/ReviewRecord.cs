@@ -44,16 +44,7 @@ internal sealed record ReviewRecord(
     [JsonIgnore]
     public bool IsOpen => !ReviewStep.All.Any(step => step.Closes && step.Done == Timeline[^1].Step);
 
-    public List<ReleaseTarget> ReleaseTargets() =>
-        [
-            .. Targets.Select(static one => new ReleaseTarget(
-                one.Application,
-                one.Environment,
-                one.Name,
-                Labels.Parse(one.Selector, "targets"),
-                null
-            )),
-        ];
+    public List<ReleaseTarget> ReleaseTargets() => [.. Targets.Select(static one => one.ToReleaseTarget())];
 
     public ReviewRecord With(ReviewStep step, Actor actor, DateTimeOffset time, string comment, string plan = "") =>
         this with
@@ -63,7 +54,11 @@ internal sealed record ReviewRecord(
         };
 }
 
-internal sealed record ReviewTarget(string Application, string Environment, string Selector, string? Name = null);
+internal sealed record ReviewTarget(string Application, string Environment, string Selector, string? Name = null)
+{
+    public ReleaseTarget ToReleaseTarget() =>
+        new(Application, Environment, Name, Labels.Parse(Selector, "targets"), null);
+}
 
 /// <param name="Plan">For a request or an approval: the fingerprint of the change at that time.</param>
 internal sealed record ReviewEntry(string Step, Actor Actor, DateTimeOffset Time, string Comment, string Plan);

@@ -26,6 +26,9 @@ public sealed record ReleaseTarget(
     /// <summary>The drafted keys to publish, with groups and wildcards. Empty means all.</summary>
     public IReadOnlyList<string> Keys { get; init; } = [];
 
+    /// <summary>The configuration that it names. Null for a whole environment.</summary>
+    public ConfigPath? Path => Name is null ? null : new(Application, Environment, Name, Selector);
+
     /// <summary>
     /// Makes a target from the parts in a request, and checks them. Labels without a name mean the overlay of the
     /// default configuration.
@@ -54,6 +57,5 @@ public sealed record ReleaseTarget(
         && path.Environment == Environment
         && (Name is null || (path.Name == Name && path.Selector.Equals(Selector)));
 
-    public override string ToString() =>
-        Name is null ? $"{Application}/{Environment}" : new ConfigPath(Application, Environment, Name, Selector).Text;
+    public override string ToString() => Path?.Text ?? $"{Application}/{Environment}";
 }

@@ -138,8 +138,13 @@ internal sealed record DraftSelection
         Func<DraftedUnit, bool> isOwn
     )
     {
-        var ownPaths = asked.Where(isOwn).Select(static one => one.Path).ToHashSet();
-        var foreign = targets.Where(target => !ownPaths.Any(target.Includes)).ToList();
+        var ownPaths = asked
+            .Where(isOwn)
+            .Select(static one => one.Path)
+            .ToLookup(static path => new Scope(path.Application, path.Environment));
+        var foreign = targets
+            .Where(target => !ownPaths[new(target.Application, target.Environment)].Any(target.Includes))
+            .ToList();
         return asked.FindAll(one => isOwn(one) || foreign.Exists(target => target.Includes(one.Path)));
     }
 }

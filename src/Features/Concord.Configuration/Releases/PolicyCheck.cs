@@ -72,9 +72,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
             return taken.Count > 0
                 && review
                     .ReleaseTargets()
-                    .SelectMany(target =>
-                        state.DraftPaths(target.Application, target.Environment).Where(target.Includes)
-                    )
+                    .SelectMany(state.DraftPaths)
                     .Except(taken.Concat(change.UnchangedDrafts.Select(static draft => draft.Path)))
                     .All(path => !state.Draft(path)!.Record.HasKeysOf(review.Number));
         }
@@ -83,10 +81,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
             targets.Any(target => change.Paths.Any(target.Includes))
             && targets.All(target =>
                 change.Kind == ChangeKind.Publish
-                    ? state
-                        .DraftPaths(target.Application, target.Environment)
-                        .Where(target.Includes)
-                        .All(published.Contains)
+                    ? state.DraftPaths(target).All(published.Contains)
                     : state
                         .Heads(target.Application, target.Environment)
                         .Where(head =>

@@ -23,10 +23,7 @@ internal static class PublishPlanner
 
         // A review may have no key in one of its targets, and others may have published the draft there.
         var drafts = targets
-            .Where(target =>
-                rule.Review is not { HasKeys: true }
-                || state.DraftPaths(target.Application, target.Environment).Any(target.Includes)
-            )
+            .Where(target => rule.Review is not { HasKeys: true } || state.DraftPaths(target).Any())
             .DefaultIfEmpty(targets[0])
             .SelectMany(target => DraftsOf(state, target))
             .DistinctBy(static draft => draft.Path)
@@ -121,19 +118,13 @@ internal static class PublishPlanner
 
     private static List<StoredDraft> DraftsOf(ConfigState state, ReleaseTarget target)
     {
-        var drafts = state
-            .Drafts(target.Application, target.Environment)
-            .Where(draft => target.Includes(draft.Path))
-            .ToBoundedList(static draft => draft.Characters);
+        var drafts = state.Drafts(target).ToBoundedList(static draft => draft.Characters);
         if (drafts.Count > 0)
         {
             return drafts;
         }
 
-        var path = target.Name is null
-            ? null
-            : new ConfigPath(target.Application, target.Environment, target.Name, target.Selector);
-        throw path is not null && state.Head(path) is null
+        throw target.Path is { } path && state.Head(path) is null
             ? Existence.UnknownConfiguration(state, path, "targets")
             : NothingToPublish.Error(
                 $"{target} has no draft.",

@@ -289,9 +289,7 @@ public sealed class ReleaseHistory(ConfigStore store)
         ReleaseTarget target
     ) =>
         state
-            .DraftPaths(target.Application, target.Environment)
-            .Where(target.Includes)
-            .Select(path => state.Draft(path)!)
+            .Drafts(target)
             .Select(draft =>
                 (
                     draft.Path,

@@ -472,9 +472,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         bool KeepsChanges(ReviewRecord old) =>
             old.RollbackTo == 0
             && old.ReleaseTargets()
-                .SelectMany(target =>
-                    view.State.Drafts(target.Application, target.Environment).Where(one => target.Includes(one.Path))
-                )
+                .SelectMany(view.State.Drafts)
                 .Select(one =>
                     documents.TryGetValue(one.Path, out var document) ? document.Rest
                     : IsOutdated(one) || change.UnchangedDrafts.Any(same => same.Path == one.Path) ? null
@@ -487,10 +485,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
 
         // Newer files may have taken a part of the change back. Its draft is then gone, or left from older files.
         bool IsSuperseded(ReviewTarget old) =>
-            view.Record.RollbackTo == 0
-            && view.State.Drafts(old.Application, old.Environment)
-                .Where(one => old.Name is null || (one.Path.Name, one.Path.Selector.Text) == (old.Name, old.Selector))
-                .All(IsOutdated);
+            view.Record.RollbackTo == 0 && view.State.Drafts(old.ToReleaseTarget()).All(IsOutdated);
     }
 
     private Update<long> Act(ReviewView view, ReviewStep step, ReviewAction action, ReviewRecord? changed = null)

@@ -42,18 +42,14 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
             .. Targets.SelectMany(target =>
                 (
                     record.RollbackTo > 0
-                        ? state.Heads(target.Application, target.Environment).Select(static head => head.Path)
-                        : state.DraftPaths(target.Application, target.Environment)
+                        ? state
+                            .Heads(target.Application, target.Environment)
+                            .Select(static head => head.Path)
+                            .Where(target.Includes)
+                        : state.DraftPaths(target)
+                ).DefaultIfEmpty(
+                    new(target.Application, target.Environment, target.Name ?? ConfigNames.DefaultName, target.Selector)
                 )
-                    .Where(target.Includes)
-                    .DefaultIfEmpty(
-                        new(
-                            target.Application,
-                            target.Environment,
-                            target.Name ?? ConfigNames.DefaultName,
-                            target.Selector
-                        )
-                    )
             ),
         ];
 

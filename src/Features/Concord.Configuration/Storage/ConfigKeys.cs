@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Concord.Configuration.Model;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
@@ -56,6 +57,9 @@ internal static class ConfigKeys
 
     public static KeyRange Drafts(string application, string environment) =>
         Under($"{DraftsPrefix}{application}/{environment}/");
+
+    public static KeyRange Drafts(ReleaseTarget target) =>
+        target.Path is { } path ? KeyRange.Single(Draft(path)) : Drafts(target.Application, target.Environment);
 
     /// <inheritdoc cref="PathOfHead"/>
     public static ConfigPath? PathOfDraft(KeyVersion draft) => ConfigPath.Find(Tail(draft, DraftsPrefix));

@@ -568,21 +568,16 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
             ? Records.DecodeDraft(item.Value.Span)
             : null;
 
-    public IEnumerable<StoredDraft> Drafts(string application, string environment) =>
-        ToDrafts(ConfigKeys.Drafts(application, environment));
+    public IEnumerable<StoredDraft> Drafts(ReleaseTarget target) => ToDrafts(ConfigKeys.Drafts(target));
 
     public IEnumerable<StoredDraft> Drafts(string application) => ToDrafts(ConfigKeys.Drafts(application));
 
     /// <summary>The configurations that have a draft. It does not read their texts.</summary>
     /// <param name="environment">Null is every environment.</param>
     public IEnumerable<ConfigPath> DraftPaths(string application, string? environment = null) =>
-        Items(environment is null ? ConfigKeys.Drafts(application) : ConfigKeys.Drafts(application, environment))
-            .Select(item =>
-            {
-                Checkpoint();
-                return ConfigKeys.PathOfDraft(item);
-            })
-            .OfType<ConfigPath>();
+        ToPaths(environment is null ? ConfigKeys.Drafts(application) : ConfigKeys.Drafts(application, environment));
+
+    public IEnumerable<ConfigPath> DraftPaths(ReleaseTarget target) => ToPaths(ConfigKeys.Drafts(target));
 
     /// <summary>The number of the last release, and the revision that wrote it.</summary>
     public (long Number, long Revision) LastRelease()
@@ -644,13 +639,24 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
             ? result!
             : throw new InvalidOperationException("A read of the newest revision failed.");
 
+    private IEnumerable<ConfigPath> ToPaths(KeyRange drafts) =>
+        Items(drafts)
+            .Select(item =>
+            {
+                Checkpoint();
+                return ConfigKeys.PathOfDraft(item);
+            })
+            .OfType<ConfigPath>();
+
     private IEnumerable<StoredDraft> ToDrafts(KeyRange range) =>
         Items(range)
-            .Select(static item =>
-                ConfigKeys.PathOfDraft(item) is { } path
+            .Select(item =>
+            {
+                Checkpoint();
+                return ConfigKeys.PathOfDraft(item) is { } path
                     ? new StoredDraft(path, Records.DecodeDraft(item.ValueSpan), item.ModRevision)
-                    : null
-            )
+                    : null;
+            })
             .OfType<StoredDraft>();
 
     /// <summary>Null: the key names no configuration.</summary>
