@@ -163,6 +163,42 @@ public sealed class SeparateChangesTests : IAsyncLifetime
         Assert.Equal("withdrawn", await StateAsync(1));
     }
 
+    [Fact]
+    public async Task A_draft_beside_the_named_targets_does_not_keep_a_review_without_keys_open()
+    {
+        var (limits, pools) = ($"{Prod}/limits", $"{Prod}/pools");
+        await _centre.Drafts.EditAsync(Path(limits), [new("most", "1")], [], null, "eve", default);
+        await _centre.Drafts.EditAsync(Path(pools), [new("size", "1")], [], null, "eve", default);
+        await RequestWithoutKeysAsync(1, limits, pools);
+        await _centre.Drafts.DiscardAsync(Path(pools), default);
+
+        await RequestWithoutKeysAsync(2, limits);
+        await _centre.Releases.PublishAsync([Target(limits)], new("eve", ""), default);
+
+        Assert.Equal(("withdrawn", "published"), (await StateAsync(1), await StateAsync(2)));
+        Assert.Equal("host eve", await DraftedAsync());
+
+        async Task RequestWithoutKeysAsync(long number, params string[] paths)
+        {
+            await Reviews.RequestAsync([.. paths.Select(static one => Target(one))], 0, new("eve", "Why"), default);
+            var state = _centre.Store.State();
+            var review = ApprovalRecords.Review(state, number)! with { HasKeys = false };
+            var plan = new ReviewView(state, review, new("", "eve"), _centre.Time.GetUtcNow()).Check.Fingerprint;
+            review = review with { Timeline = [review.Timeline[0] with { Plan = plan }] };
+            await _centre.Store.WriteAsync(ApprovalRecords.Save(state, review), [], default);
+        }
+    }
+
+    [Fact]
+    public async Task The_diff_of_one_configuration_leaves_out_the_other_drafts()
+    {
+        await _centre.Drafts.EditAsync(Path($"{Prod}/limits"), [new("most", "1")], [], null, "eve", default);
+
+        var diff = await _centre.History.DiffAsync([Target($"{Prod}/limits")], 0, 0, default);
+
+        Assert.Equal("most", Assert.Single(diff.Changes).Key);
+    }
+
     [Theory]
     [InlineData("# other\nhost: new\npassword: old\n", true)]
     [InlineData("host: new\nPASSWORD: old\n", false)]
