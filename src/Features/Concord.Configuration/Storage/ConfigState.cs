@@ -650,13 +650,11 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
 
     private IEnumerable<StoredDraft> ToDrafts(KeyRange range) =>
         Items(range)
-            .Select(item =>
-            {
-                Checkpoint();
-                return ConfigKeys.PathOfDraft(item) is { } path
+            .Select(static item =>
+                ConfigKeys.PathOfDraft(item) is { } path
                     ? new StoredDraft(path, Records.DecodeDraft(item.ValueSpan), item.ModRevision)
-                    : null;
-            })
+                    : null
+            )
             .OfType<StoredDraft>();
 
     /// <summary>Null: the key names no configuration.</summary>
