@@ -34,7 +34,8 @@ public sealed partial class EveryButtonTests : IAsyncLifetime
         "config put orders/prod Other=1",
         "config publish orders/prod -m Newer",
         "config put orders/test Pool=2",
-        "rollout start orders/test -m Running",
+        // No instance is connected, so this rollout pauses at its gate timeout. That must not happen during the test.
+        "rollout start orders/test -m Running --gate-timeout 1h",
         "policy set orders/prod --approvals 1",
         "config put orders/prod Reviewed=1",
         "review request orders/prod -m Please",
