@@ -26,7 +26,6 @@ public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<C
     public async Task Axe_finds_nothing_and_nothing_is_wider_than_the_screen(int width, ColorScheme scheme, int part)
     {
         var places = Company.Places.Where((_, index) => Tier.IsLong || Tour.Length > 0 || index % 8 == part);
-        var options = new AxeRunOptions { Iframes = false, ResultTypes = [ResultType.Violations] };
         await using var shop = await Shop.OpenAsync(company.Address);
         var page = await company.Chromium.OpenAsync(company.Address, width, scheme);
         var found = new StringBuilder();
@@ -34,7 +33,7 @@ public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<C
         {
             await page.GotoAsync(place);
             await ShootAsync(page, place, width, scheme);
-            foreach (var violation in (await page.RunAxe(options)).Violations)
+            foreach (var violation in await ViolationsAsync(page))
             {
                 found.AppendLine(
                     CultureInfo.InvariantCulture,
@@ -66,7 +65,7 @@ public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<C
             await page.SetViewportSizeAsync(width, 900);
             await page.EmulateMediaAsync(new() { ColorScheme = scheme, ReducedMotion = ReducedMotion.Reduce });
             await ShootAsync(page, name, width, scheme);
-            var found = (await page.RunAxe()).Violations;
+            var found = await ViolationsAsync(page);
             Assert.True(
                 found.Length == 0,
                 string.Concat(found.Select(static one => $"{one.Help}: {one.Nodes[0].Html}\n"))
@@ -74,6 +73,10 @@ public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<C
             Assert.True(await page.EvaluateAsync<bool>("document.documentElement.scrollWidth <= window.innerWidth"));
         }
     }
+
+    /// <summary>No checked page has a frame. Without the options, axe also describes each element that passes.</summary>
+    private static async Task<AxeResultItem[]> ViolationsAsync(IPage page) =>
+        (await page.RunAxe(new AxeRunOptions { Iframes = false, ResultTypes = [ResultType.Violations] })).Violations;
 
     private static async Task ShootAsync(IPage page, string place, int width, ColorScheme scheme)
     {

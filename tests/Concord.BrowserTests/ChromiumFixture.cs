@@ -8,8 +8,10 @@ public sealed class ChromiumFixture : IAsyncLifetime
     /// <summary>Only a failing test waits this long. The limit is high because busy machines are slow.</summary>
     private const float PatienceMs = 60_000;
 
+    /// <summary>The shell has the same engine without the browser's own interface, and needs less time.</summary>
     private static readonly string[] Names =
     [
+        "chromium-headless-shell",
         "chromium",
         "chromium-browser",
         "google-chrome",
