@@ -74,7 +74,7 @@ public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<C
         }
     }
 
-    /// <summary>No checked page has a frame. Without the options, axe also describes each element that passes.</summary>
+    /// <summary>No checked page has a frame. By default, axe also describes each element that passes.</summary>
     private static async Task<AxeResultItem[]> ViolationsAsync(IPage page) =>
         (await page.RunAxe(new AxeRunOptions { Iframes = false, ResultTypes = [ResultType.Violations] })).Violations;
 
